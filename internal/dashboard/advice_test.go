@@ -35,7 +35,7 @@ func (e *element) marked() (texts []string) {
 
 func TestWarningOfAnUnmountedDiskIsAParagraphBeforeTheStart(t *testing.T) {
 	t.Parallel()
-	const warning = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.`
+	const warning = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/lost-disks.md.`
 	s := saved(t, treetest.Outage().Tree, timeline.NewRing())
 	for _, address := range []string{"/", "/topic/orders", "/partition/orders-0"} {
 		remedy := s.page(address).one("#findings").one("li").one("div")

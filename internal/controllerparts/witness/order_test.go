@@ -191,7 +191,7 @@ func (w *world) handleBrokerChange() {
 	}
 }
 
-// checkOrder checks the groups in which the controller is to handle the failures (docs/running.md#what-waits-for-a-witness).
+// checkOrder checks the groups in which the controller is to handle the failures (docs/running.md#the-witness).
 func (w *world) checkOrder(inOrder [][]kafka.Broker, hasWaited bool, gone, remaining []kafka.Broker) {
 	var want []ids
 	switch {

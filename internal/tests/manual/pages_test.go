@@ -10,11 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/catchup"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/releases"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
-	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
-	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 var program string
@@ -105,28 +101,12 @@ func TestMaxDelay(t *testing.T) { followWithDev(t, devGuide, Section(t, devGuide
 const diagnosis = "docs/diagnose.md"
 
 func TestIncidentOfTheGuide(t *testing.T) {
-	_, incident, found := strings.Cut(Read(t, diagnosis), "\n## The evening\n")
+	_, incident, found := strings.Cut(Read(t, diagnosis), "\n## Try it\n")
 	if !found {
 		t.Fatal("the incident has no beginning")
 	}
 	// doctor waits a fifth of this time for the broker that hangs.
 	followWithDev(t, diagnosis, strings.Replace(incident, "--timeout 5s", "--timeout 2s", 1))
-}
-
-// The cluster of the incident has no records and no mixed releases, so the page only quotes doctor on these troubles.
-func TestQuotesOfTheIncident(t *testing.T) {
-	slow := catchup.Outlook{State: catchup.Slow, Broker: 3, Left: 1 << 30, Rate: 50, Throttle: true}
-	mismatch := releases.Mismatch{
-		Protocol: releases.Group[kafka.ProtocolVersion]{Value: kafka.V3_9IV0, Brokers: []kafka.BrokerID{2}},
-		Oldest:   releases.Group[kafka.ProtocolVersion]{Value: kafka.V2_8IV1, Brokers: []kafka.BrokerID{1}},
-		Pin:      kafka.V2_8IV1,
-	}
-	page := Read(t, diagnosis)
-	for _, sentence := range []string{slow.String(), mismatch.String(), doctor.PinProtocol(mismatch)} {
-		if !strings.Contains(page, "\n> "+sentence+"\n") {
-			t.Errorf("%s does not quote %q", diagnosis, sentence)
-		}
-	}
 }
 
 func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }

@@ -178,7 +178,7 @@ func (c *audit) after(k course) {
 
 // erasedByStart returns the partitions whose last copy is on a stopped broker, if their leader has come back empty and the
 // course that starts that broker has nobody save them. The other checks miss this, because they write off what a working
-// leader lacks. Once that leader has taken new records, a later leader epoch can hide the loss; docs/diagnose.md lists that limit.
+// leader lacks. Once that leader has taken new records, a later leader epoch can hide the loss; docs/lost-disks.md lists that limit.
 func (c *trial) erasedByStart(k course, id kafka.BrokerID) (erased []kafka.TopicPartition) {
 	if c.up(id) {
 		return nil

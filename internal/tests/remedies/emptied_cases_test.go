@@ -11,7 +11,7 @@ import (
 // These are the histories by which the rule for an empty leader is measured (doctor/emptied.go). Broker b is down in all.
 
 // afterPlainTitle follows the title of a start that has no check.
-const afterPlainTitle = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md. If it exits`
+const afterPlainTitle = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/lost-disks.md. If it exits`
 
 const plainStart = `Do this: start broker 12, and run doctor again. ` + afterPlainTitle
 
@@ -96,7 +96,7 @@ func TestEmptyLeaderIsFound(t *testing.T) {
 	})
 }
 
-// docs/diagnose.md names these limits. From outside, each looks like a healthy history below.
+// docs/lost-disks.md names these limits. From outside, each looks like a healthy history below.
 func TestEmptyLeaderIsMissed(t *testing.T) {
 	runHistories(t, []history{
 		{"new records, and then a preferred election", func(s scene) {

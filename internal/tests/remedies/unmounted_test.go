@@ -11,7 +11,7 @@ import (
 
 // Once its disk is mounted again, a broker passes every check of its files. So no check may replace the warning.
 
-const unmountedWarning = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.`
+const unmountedWarning = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/lost-disks.md.`
 
 // These match the titles of a default report.
 const (

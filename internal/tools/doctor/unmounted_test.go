@@ -9,7 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-const unmountedSentence = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/diagnose.md.`
+const unmountedSentence = `If a broker has run with its disk unmounted, do NOT start it yet: follow "A leader came back empty" in docs/lost-disks.md.`
 
 func timesSaid(text string) int {
 	return strings.Count(strings.Join(strings.Fields(text), " "), unmountedSentence)

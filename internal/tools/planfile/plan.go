@@ -99,7 +99,7 @@ func ParseWithDirs(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, e
 	return moves, dirs, err
 }
 
-// Check is like ParseWithDirs, but returns a finding for each faulty entry (docs/diagnose.md#findings).
+// Check is like ParseWithDirs, but returns a finding for each faulty entry (docs/diagnose.md#the-report).
 // It accepts an empty plan, and refuses log_dirs of the wrong length as Kafka's tool does.
 func Check(name string, data []byte) ([]zkpaths.Reassignment, LogDirs, []report.Finding) {
 	f, err := newJSONFile(name, PlanForm, data)

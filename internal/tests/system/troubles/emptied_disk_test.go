@@ -14,7 +14,7 @@ import (
 )
 
 // After a power failure, broker 1 starts with its disks unmounted. Both followers truncate, so those disks have the last copy.
-// The test then follows "A leader came back empty" in docs/diagnose.md, and puts the old log of one topic back.
+// The test then follows "A leader came back empty" in docs/lost-disks.md, and puts the old log of one topic back.
 func TestLeaderStartedWithoutItsDisks(t *testing.T) {
 	props := []string{"offsets.topic.replication.factor=3", "offsets.topic.num.partitions=1"}
 	e := &emptied{cluster: startCluster(t, "3.9.1", []string{"a", "b", "c"}, props...)}
