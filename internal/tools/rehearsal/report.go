@@ -14,21 +14,21 @@ type Report struct {
 	Assumed []Assumption `json:"assumed"`
 
 	Predicted map[string]string            `json:"predicted"` // error codes, by partition or topic
-	Moves     map[string]*Move             `json:"moves"`
-	Offline   []string                     `json:"offline"`
-	Destroys  map[string]Loss              `json:"destroys"` // by partition
+	Moves     map[string]*Move             `json:"moves"`     // the partitions that change
+	Offline   []string                     `json:"offline"`   // partitions that had a leader, and have none at the end
+	Destroys  map[string]Loss              `json:"destroys"`  // by partition
 	Windows   []*Window                    `json:"windows"`
 	Stuck     []Stuck                      `json:"stuck"`
 	Requests  map[kafka.BrokerID]*Requests `json:"requests"`
 	Writes    map[string]int               `json:"writes"` // by kind of znode
 	Copy      Copy                         `json:"copy"`
-	Spread    spread.Table                 `json:"spread,omitempty"` // of the topics that a plan names
-	Remaining spread.Remaining             `json:"remaining,omitempty"`
-	Steps     int                          `json:"steps"`
-	Takeover  Takeover                     `json:"takeover"`
+	Spread    spread.Table                 `json:"spread,omitempty"`    // of the topics that a plan names
+	Remaining spread.Remaining             `json:"remaining,omitempty"` // other topics' partitions on brokers that a plan empties
+	Steps     int                          `json:"steps"`               // how many events the controller handled
+	Takeover  Takeover                     `json:"takeover"`            // a running controller would not make these changes
 
-	StepList  []Step  `json:"step_list,omitempty"`
-	WriteList []Write `json:"write_list,omitempty"`
+	StepList  []Step  `json:"step_list,omitempty"`  // with --steps
+	WriteList []Write `json:"write_list,omitempty"` // with --writes
 
 	// After is the tree at the end. It is nil if no controller ran or the
 	// rehearsal was interrupted.
@@ -131,10 +131,10 @@ type Requests struct {
 // Copy is the data that new replicas fetch from their leaders.
 type Copy struct {
 	Replicas int                      `json:"replicas"`
-	Bytes    *int64                   `json:"bytes,omitempty"`
+	Bytes    *int64                   `json:"bytes,omitempty"` // needs the replicas' sizes
 	In       map[kafka.BrokerID]int64 `json:"in,omitempty"`
 	Out      map[kafka.BrokerID]int64 `json:"out,omitempty"`
-	Seconds  *float64                 `json:"seconds,omitempty"`
+	Seconds  *float64                 `json:"seconds,omitempty"` // needs sizes and --throttle
 
 	throttle int64
 }
