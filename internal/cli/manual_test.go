@@ -21,6 +21,12 @@ var (
 	hiddenSpellings = regexp.MustCompile(`(?s)\n## Spellings of Kafka's tools\n.*?(\n#|$)`)
 )
 
+// foreignFlags has the flags of other programs that a page names: those of Kafka's tools and of pytest's plugins.
+var foreignFlags = map[string][]string{
+	"differences.md": {"--admin.config", "--delete-config", "--generate"},
+	"libraries.md":   {"--allow-hosts", "--allowed-hosts", "--block-network"},
+}
+
 // The user pages teach only commands and flags that the help shows, and no spelling that is kept
 // for old scripts. Package internal/tests/manual runs whole pages.
 func TestManualUsesCurrentSpellings(t *testing.T) {
@@ -55,7 +61,8 @@ func TestManualUsesCurrentSpellings(t *testing.T) {
 			calls = append(calls, strings.TrimPrefix(m[1], "zkcontroller "))
 		}
 		for _, call := range calls {
-			if problem := outdatedIn(root, shown, strings.Fields(call)); problem != "" {
+			problem := outdatedIn(root, shown, strings.Fields(call))
+			if problem != "" && !slices.Contains(foreignFlags[filepath.Base(page)], problem) {
 				t.Errorf("%s: %q: the help does not show %s", filepath.Base(page), call, problem)
 			}
 		}

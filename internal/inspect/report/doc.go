@@ -1,5 +1,5 @@
 // Package report has what the reports of doctor, rehearse and reassign generate
 // have in common: the header, findings with their remedies, and the exit word
-// (docs/tools.md). JSON fields and the names of findings are
+// (docs/formats.md). JSON fields and the names of findings are
 // only ever added.
 package report

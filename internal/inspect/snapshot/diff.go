@@ -24,7 +24,7 @@ type Difference struct {
 	Is    *string `json:"is"`
 }
 
-// Diff compares two results of Take by meaning (docs/tools.md#diff). With all
+// Diff compares two results of Take by meaning (docs/tools.md#snapshot). With all
 // it also compares epochs of partitions, versions, zxids, times and notifications.
 // What is unreadable in either tree is not compared.
 func Diff(a, b *zkmeta.Tree, all bool) []Difference {

@@ -19,7 +19,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// line is a znode in a snapshot file (docs/tools.md#format).
+// line is a znode in a snapshot file (docs/formats.md#snapshots).
 type line struct {
 	Path       string          `json:"path"`
 	Czxid      Hex             `json:"czxid,omitzero"`

@@ -7,7 +7,7 @@ import (
 )
 
 // KafkaRoots returns the top-level nodes that hold a cluster's metadata
-// (docs/tools.md#what-is-in-it).
+// (docs/formats.md#secrets).
 func KafkaRoots() []string {
 	return []string{zkpaths.Admin, zkpaths.Brokers, zkpaths.Cluster, zkpaths.Config, zkpaths.Controller, zkpaths.ControllerEpoch,
 		zkpaths.Feature, zkpaths.ISRNotifications, zkpaths.ProducerIDBlock, zkpaths.LogDirNotifications, zkpaths.Migration}

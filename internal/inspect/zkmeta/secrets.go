@@ -33,7 +33,7 @@ const WholePayload = "*"
 // Placeholder is what Redact returns for a damaged configuration that may have secrets.
 const Placeholder = "(left out)"
 
-// SecretPath reports whether the payload at path must never be shown (docs/tools.md#what-is-in-it).
+// SecretPath reports whether the payload at path must never be shown (docs/formats.md#secrets).
 func SecretPath(path string) bool {
 	return strings.HasPrefix(path, zkpaths.ConfigUsers+"/") || strings.HasPrefix(path, "/delegation_token/") || strings.HasPrefix(path, zkpaths.ACLs)
 }

@@ -44,7 +44,7 @@ func (g Goals) OnlyBrokers() bool {
 	return g.Assign == nil && g.Demote == nil && len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
 }
 
-// Report is a plan with its findings (docs/tools.md#what-it-gives).
+// Report is a plan with its findings (docs/tools.md#plans).
 type Report struct {
 	report.Header
 	Current  planfile.Plan `json:"current"`

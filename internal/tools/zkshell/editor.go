@@ -27,6 +27,7 @@ func Split(line string) ([]string, error) {
 const prompt = "zk> "
 
 // Editor reads lines from a terminal in raw mode, with history and completion.
+// The history is not saved, because it may contain secrets.
 type Editor struct {
 	*term.Terminal
 	verbs []string
