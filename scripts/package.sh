@@ -1,6 +1,11 @@
 #!/usr/bin/env bash
 # Builds archives, Debian packages, wheels, Maven artifacts and SHA256SUMS in dist/, and checks them.
-# docs/install.md explains TARGETS, MAINTAINER and GPG_KEY.
+#
+#   TARGETS     the platforms; by default all of $platforms below
+#   MAINTAINER  'Name <address>' for the Debian packages and the POMs; Debian's policy requires an address
+#   GPG_KEY     a key without a passphrase, which signs the Maven artifacts; Maven Central refuses unsigned ones
+#
+# SHA256SUMS is not signed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 umask 022

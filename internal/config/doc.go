@@ -11,5 +11,6 @@
 //
 // Viper decides which source wins. It splits keys at dots and converts them to lower case, so it
 // uses another delimiter here, and never sees unknown keys or those of single listeners. It gets the
-// file already parsed; docs/install.md says why.
+// file already parsed, because its decoders turn 3.0 into 3, convert keys to lower case, and can
+// print a password in an error.
 package config

@@ -88,15 +88,14 @@ func TestReadmeOnTheUsersZooKeeper(t *testing.T) {
 	r.wantOneElection(controller.Output())
 }
 
-// That section starts a cluster of its own.
-const devGuide, mechanisms = "docs/dev.md", "See each mechanism"
-
-// The next test runs the section that is left out here.
 func TestFirstStepsWithDev(t *testing.T) {
-	followWithDev(t, devGuide, strings.Replace(Read(t, devGuide), Section(t, devGuide, mechanisms), "", 1))
+	const page = "docs/dev.md"
+	// The later sections start clusters of their own.
+	firstSteps, _, _ := strings.Cut(Read(t, page), "\n## Run a test suite\n")
+	followWithDev(t, page, firstSteps)
 }
 
-func TestMaxDelay(t *testing.T) { followWithDev(t, devGuide, Section(t, devGuide, mechanisms)) }
+func TestMaxDelay(t *testing.T) { followWithDev(t, replication, Section(t, replication, maxDelayWalk)) }
 
 const diagnosis = "docs/diagnose.md"
 
@@ -111,12 +110,17 @@ func TestIncidentOfTheGuide(t *testing.T) {
 
 func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }
 
-// That section starts a cluster of its own.
-const replication, alterPartitionWalk = "docs/replication.md", "The leader asks the controller"
+const (
+	replication = "docs/replication.md"
+	// These sections start clusters of their own.
+	maxDelayWalk       = "See the max delay"
+	alterPartitionWalk = "The leader asks the controller"
+)
 
 func TestReplicationWithKcat(t *testing.T) {
 	testenv.Require(t, testenv.Kcat)
-	dev := followWithDev(t, replication, strings.Replace(Read(t, replication), Section(t, replication, alterPartitionWalk), "", 1))
+	leaveOut := strings.NewReplacer(Section(t, replication, maxDelayWalk), "", Section(t, replication, alterPartitionWalk), "")
+	dev := followWithDev(t, replication, leaveOut.Replace(Read(t, replication)))
 	if dev.Printed("took over") {
 		t.Error("the guide kills the controller's broker, but does not explain a failover")
 	}

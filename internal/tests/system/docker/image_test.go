@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// buildImage builds the Dockerfile's target "prebuilt" as docs/install.md says, once for all tests.
+// buildImage builds the Dockerfile's target "prebuilt" as docs/containers.md says, once for all tests.
 func buildImage(t *testing.T) (image string) {
 	t.Helper()
 	requireDocker(t, "sh", "make")
