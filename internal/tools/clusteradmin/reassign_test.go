@@ -170,3 +170,23 @@ func TestWaitOutlastsABusyBroker(t *testing.T) {
 		})
 	}
 }
+
+// Kafka's controller sends an UpdateMetadata for each move, so after thousands a broker needs many minutes.
+func TestWaitLastsWhileABrokerCatchesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		results := make([]Result, 10)
+		start := time.Now()
+		err := AwaitMoves(t.Context(), io.Discard, func() ([]Result, error) {
+			for i := range results {
+				results[i] = Result{Result: resultComplete}
+				if time.Since(start) < time.Duration(i)*30*time.Second {
+					results[i] = Result{Result: ResultFailed, Error: "old replicas", looksStale: true}
+				}
+			}
+			return results, nil
+		})
+		if err != nil || Failures(results) > 0 {
+			t.Errorf("after %v, %d moves count as failed: %v", time.Since(start), Failures(results), err)
+		}
+	})
+}

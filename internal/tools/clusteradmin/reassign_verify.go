@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 
@@ -108,18 +109,25 @@ func verify(topics []Topic, moving []Move, moves []zkpaths.Reassignment) (result
 func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, error)) error {
 	// Brokers learn of a finished move after the controller, so for a moment it
 	// can look like a failed one. A busy broker takes much longer. It still lists all the
-	// new replicas then, which a cancellation would have removed.
+	// new replicas then, which a cancellation would have removed. The wait lasts as long as it catches up.
 	const metadataLag, busyBrokerLag = 3 * time.Second, time.Minute
 	lastMoving, lastNote, pause := time.Now(), "", 50*time.Millisecond
+	fewestStale := math.MaxInt // since the last move ended
 	for first := true; ; first = false {
 		results, err := poll()
-		moving := 0
+		moving, stale := 0, 0
 		for _, r := range results {
 			if r.Result == ResultInProgress {
 				moving++
+			} else if r.looksStale {
+				stale++
 			}
 		}
-		stale := slices.ContainsFunc(results, func(r Result) bool { return r.looksStale })
+		if moving > 0 {
+			fewestStale = math.MaxInt
+		} else if stale > 0 && stale < fewestStale {
+			fewestStale, lastMoving = stale, time.Now()
+		}
 		note := lastNote
 		switch {
 		case err != nil && (first || ctx.Err() != nil || !canRetry(err)):
@@ -131,8 +139,8 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 		case Failures(results) == 0:
 			return nil
 		case time.Since(lastMoving) <= metadataLag: // too short for a note
-		case stale && time.Since(lastMoving) <= busyBrokerLag:
-			note = "no reassignment is in progress; waiting up to a minute for the brokers to show the plan's replicas"
+		case stale > 0 && time.Since(lastMoving) <= busyBrokerLag:
+			note = "no reassignment is in progress; waiting for the brokers to show the plan's replicas, until they make no progress for a minute"
 		default:
 			return nil
 		}
