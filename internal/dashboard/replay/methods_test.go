@@ -36,7 +36,7 @@ func markdown(kafkas bool) string {
 		if m.Func != "" {
 			here = "`" + m.Func + "`"
 		}
-		fmt.Fprintf(&rows, "| %s | %s | [%s](../../%s) |\n", step, source, here, m.File)
+		fmt.Fprintf(&rows, "| %s | %s | [%s](../%s) |\n", step, source, here, m.File)
 	}
 	return rows.String()
 }
