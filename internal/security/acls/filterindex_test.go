@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
 )
 
 func TestFilterIndexAgreesWithTheFilters(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(sampling.Seed(1), 2))
 	names, principals := []string{"", "*", "*a", "a", "ab", "abc", "b"}, []string{"", "User:a", "User:*"}
 	orAny := func(texts []string) *string {
 		if i := random.IntN(len(texts) + 1); i < len(texts) {
