@@ -1,4 +1,4 @@
-"""The known differences from Kafka. docs/differences.md or docs/spec/controller.md states each.
+"""The known differences from Kafka. docs/differences.md has the main ones, and links here for the rest.
 
 A rule names both the situation and the two outcomes, so that it hides no other difference.
 """

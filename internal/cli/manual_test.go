@@ -23,7 +23,7 @@ var (
 
 // foreignFlags has the flags of other programs that a page names: those of Kafka's tools and of pytest's plugins.
 var foreignFlags = map[string][]string{
-	"differences.md": {"--admin.config", "--delete-config", "--generate"},
+	"differences.md": {"--generate"},
 	"libraries.md":   {"--allow-hosts", "--allowed-hosts", "--block-network"},
 }
 

@@ -58,7 +58,7 @@ func plan(replicas string) string {
 // code, in that it "prints" or is "silent", or by an "other effect".
 //
 // A command of ours must not succeed without doing what Apache's tool does, and must not
-// print where a script counts on silence. docs/differences.md lists the rest.
+// print where a script counts on silence. docs/differences.md lists what is easy to miss.
 type testCase struct {
 	line                   string
 	given                  setup
