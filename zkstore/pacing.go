@@ -20,6 +20,8 @@ const (
 	maxPause     = 500 * time.Millisecond
 	// freeListings is how many pauses a quiet watcher saves up, so that single changes apply at once.
 	freeListings = 10
+	// Shorter listings cost little. Even a tiny pause would let a client's next request overtake its change.
+	minPacedNames = 50
 )
 
 // pacing has, for each of pacedDirs, the time until which its notice waits.
@@ -27,7 +29,7 @@ type pacing map[string]time.Time
 
 // listed accounts for a listing of so many names.
 func (p pacing) listed(dir string, names int, now time.Time) {
-	if !slices.Contains(pacedDirs, dir) {
+	if names < minPacedNames || !slices.Contains(pacedDirs, dir) {
 		return
 	}
 	pause := min(time.Duration(names)*pausePerName, maxPause)
