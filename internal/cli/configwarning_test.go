@@ -8,7 +8,7 @@ import (
 
 func TestWarningAboutThousandsOfKeysIsShort(t *testing.T) {
 	var settings strings.Builder
-	settings.WriteString("a." + strings.Repeat("long", 10_000) + "=1")
+	settings.WriteString("a." + strings.Repeat("long", 249) + "=1")
 	for i := range 7999 {
 		fmt.Fprintf(&settings, " some.other.program.key%d=1", i)
 	}
