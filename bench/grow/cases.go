@@ -90,7 +90,7 @@ var scripts = []script{
 		change("snapshot save saved.jsonl $zk"),
 		change("snapshot load saved.jsonl --data-dir loaded"),
 		check("snapshot diff saved.jsonl loaded"),
-		read("dev --load saved.jsonl -- true"),
+		read("dev --load saved.jsonl -- $program version"),
 		read("reassign generate $topics --from-scratch $zk"),
 		read("reassign generate $topics --replication-factor 3 $zk"),
 		read("reassign generate $topics --demote 2 $zk"),
