@@ -53,7 +53,9 @@ func (c *check) anyWaitsForGuard() bool {
 func findReplicasMissing(c *check) {
 	for _, b := range c.asked() {
 		ps := slicesx.Filter(c.waitingForGuard(b), func(p partition) bool {
-			return c.holds(p.String(), int64(b.ID), p.topic.Name)
+			// If only withheld members are in the ISR, their findings say what the partition waits for.
+			explains := p.inSync(b.ID) || len(c.diskWait(p, b.ID).InSync) > 0
+			return explains && c.holds(p.String(), int64(b.ID), p.topic.Name)
 		})
 		for _, ps := range groups(ps, func(p partition) string { return c.diskWait(p, b.ID).Key() }) {
 			w := c.diskWait(ps[0], b.ID)
@@ -68,7 +70,7 @@ func findReplicasMissing(c *check) {
 func (f *facts) diskWait(p partition, empty kafka.BrokerID) diskcheck.DiskWait {
 	w := diskcheck.DiskWait{Empty: empty}
 	if !p.inSync(empty) {
-		w.InSync = p.isr()
+		w.InSync = kafka.Without(p.isr(), f.withheldMembers(p))
 		return w
 	}
 	for _, id := range kafka.Without(p.Replicas, ids{empty}) {

@@ -26,3 +26,18 @@ func TestFirstAdviceWhileTheGuardWithholdsTheLastMemberOfTheISR(t *testing.T) {
 		expectText(t, r, "on a disk that is not mounted", "!elect nothing")
 	}
 }
+
+// Brokers 12 and 13 run on empty disks, so the ISR does not say where the records are.
+func TestAdviceWhileTheGuardWithholdsTwoReplicas(t *testing.T) {
+	g, o := healthy(), Options{}
+	g.Controller(1000)
+	g.Topic("two", ids{13, 12, 15})
+	g.State("two", 0, -1, 13)
+	answerScenario{brokers: func(a answers) {
+		a.GuardsLostDisks = brokermeta.Known(true)
+		a.withhold(12, "two-0")
+		a.withhold(13, "two-0")
+		a.Topic("two").Partitions = []brokermeta.Partition{{Offline: ids{12, 13}}}
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "broker 13 was the last in sync and has no folder", "!the records are on broker 13")
+}
