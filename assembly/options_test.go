@@ -254,6 +254,7 @@ func TestRefusalsNameTheField(t *testing.T) {
 		"DataDir":                errorOf(zkfiles.Open(zkfiles.Options{})),
 		"no servers":             errorOf(assembly.NewController(ctx, assembly.ControllerOptions{ZooKeeper: noServers})),
 		"no advertised listener": errorOf(brokers.New(brokers.Options{}, nil, nil)),
+		"BrokersOptions.Brokers": errorOf(assembly.NewBrokers(ctx, assembly.BrokersOptions{})),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
