@@ -2,6 +2,7 @@ package slicesx
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 )
 
@@ -24,6 +25,9 @@ func TestResults(t *testing.T) {
 		"Filter keeps none": {Filter([]int{2}, odd), nil},
 		"SortedSet":         {SortedSet(in), []int{1, 2, 3}},
 		"SortedSet of none": {SortedSet([]int{}), nil},
+		"Distinct":          {Distinct(in), []int{3, 2, 1}},
+		"Distinct of many":  {Distinct(slices.Repeat(in, 100)), []int{3, 2, 1}},
+		"Distinct of nil":   {Distinct([]int(nil)), nil},
 		"the argument":      {in, []int{3, 2, 3, 1}},
 	} {
 		if !reflect.DeepEqual(c.got, c.want) {

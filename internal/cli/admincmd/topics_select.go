@@ -139,7 +139,7 @@ func (s *topicSelection) describe(ctx context.Context, admin clusteradmin.Reader
 	for _, p := range s.patterns {
 		words, all = append(words, p.word), all || !isName(p.word)
 	}
-	topics, err := admin.DescribeTopics(ctx, clusteradmin.Distinct(words), all)
+	topics, err := admin.DescribeTopics(ctx, slicesx.Distinct(words), all)
 	if clusteradmin.NotAuthorized(err) {
 		report.PrintLine(notes, "warning:", err)
 	} else if err != nil {

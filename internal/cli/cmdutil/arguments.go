@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -43,7 +43,7 @@ func TopicArguments(cmd *cobra.Command) {
 
 // Topics returns the names of TopicArguments, each once. There must be one at least.
 func (f ParsedFlags) Topics() ([]string, error) {
-	names := clusteradmin.Distinct(slices.Concat(f.List("topic"), f.Set.Args()))
+	names := slicesx.Distinct(slices.Concat(f.List("topic"), f.Set.Args()))
 	if len(names) == 0 {
 		return nil, UsageError("no topic: give its name as an argument")
 	}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/config"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
-	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -67,7 +67,7 @@ func CheckPlanFile(cmd *cobra.Command, o *rehearsal.Options) ([]zkpaths.Reassign
 // ReadTopicsToMove reads --topics-to-move-json-file, without repeats.
 func ReadTopicsToMove(cmd *cobra.Command) ([]string, error) {
 	names, err := parseInput(cmd, TopicsFileFlag, planfile.ParseTopics)
-	return clusteradmin.Distinct(names), err
+	return slicesx.Distinct(names), err
 }
 
 // ReadPlan reads a plan, makes t act on its log_dirs, and sets t.Back.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -46,7 +46,7 @@ func (f ParsedFlags) UnsetKeys(set map[string]string) (keys, unknown []string, _
 	for _, word := range f.List("delete-config") {
 		keys = append(keys, keysToDelete(word, set)...)
 	}
-	return clusteradmin.Distinct(keys), unknown, nil
+	return slicesx.Distinct(keys), unknown, nil
 }
 
 // keysToDelete splits a value of --delete-config, as kafka-configs does. It drops the keys of a list

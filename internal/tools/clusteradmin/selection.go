@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -70,7 +71,7 @@ func (s Selection) Resolve(ctx context.Context, admin Reader) ([]kafka.TopicPart
 	if len(tps) == 0 {
 		return nil, errors.New("no partition is named")
 	}
-	return Distinct(tps), nil
+	return slicesx.Distinct(tps), nil
 }
 
 // ResolveIn is Resolve for a copy of a cluster's znodes.
@@ -92,7 +93,7 @@ func (s Selection) describe(ctx context.Context, admin Reader) (TopicIndex, erro
 	if len(names) == 0 {
 		return IndexTopics(nil), nil
 	}
-	described, err := admin.DescribeTopics(ctx, Distinct(names), false)
+	described, err := admin.DescribeTopics(ctx, slicesx.Distinct(names), false)
 	if NotAuthorized(err) {
 		err = nil // the topics say which of them are hidden
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -100,7 +101,7 @@ func (t throttles) set(e entity, settings map[string]string) {
 			if slices.Contains(have, "*") {
 				continue
 			}
-			values = Distinct(append(have, values...))
+			values = slicesx.Distinct(append(have, values...))
 		}
 		settings[key] = strings.Join(values, ",")
 	}

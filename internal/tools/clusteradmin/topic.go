@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -141,17 +142,7 @@ func TopicsOf(tps []kafka.TopicPartition) []string {
 	for i, tp := range tps {
 		names[i] = tp.Topic
 	}
-	return Distinct(names)
-}
-
-// Distinct removes repeats in place and keeps the order.
-func Distinct[T comparable](names []T) []T {
-	seen := map[T]bool{}
-	return slices.DeleteFunc(names, func(name T) bool {
-		repeat := seen[name]
-		seen[name] = true
-		return repeat
-	})
+	return slicesx.Distinct(names)
 }
 
 // LiveBrokers returns the registered brokers by id.

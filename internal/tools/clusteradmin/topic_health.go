@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
@@ -49,7 +50,7 @@ func (t Topic) leaders() (ids []kafka.BrokerID) {
 			ids = append(ids, p.Leader)
 		}
 	}
-	return Distinct(ids)
+	return slicesx.Distinct(ids)
 }
 
 // addSurroundings takes them from the znodes. c need not have the topics. A topic with observers
