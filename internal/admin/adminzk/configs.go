@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -94,7 +96,7 @@ func AlterEach(ctx context.Context, z ReadWriter, edits []Edit) []error {
 			b := editBatch{z: z}
 			changed, writes := b.prepare(ctx, todo)
 			todo = b.write(ctx, changed, writes)
-			fail(Announce(ctx, z, slicesx.Map(b.stored, pendingEdit.entity)...), b.stored...)
+			b.announce(ctx)
 		}
 		for _, e := range todo {
 			fail(errContended(e.Path), e)
@@ -173,8 +175,25 @@ func fail(err error, edits ...pendingEdit) bool {
 
 // editBatch is one attempt at a batch of edits.
 type editBatch struct {
-	z      ReadWriter
-	stored []pendingEdit
+	z       ReadWriter
+	stored  []pendingEdit
+	inDoubt []pendingEdit // these have an error, but may be stored
+}
+
+// lastAnnouncement limits the announcement that follows a timeout or a signal.
+const lastAnnouncement = 2 * time.Second
+
+// announce tells the brokers of all that may be stored, even if ctx has ended. A spare notification is
+// harmless, but without one, brokers would ignore a stored change until their next start.
+func (b *editBatch) announce(ctx context.Context) {
+	entities := slicesx.Map(slices.Concat(b.stored, b.inDoubt), pendingEdit.entity)
+	err := Announce(ctx, b.z, entities...)
+	if err != nil && ctx.Err() != nil {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastAnnouncement)
+		defer cancel()
+		err = Announce(ctx, b.z, entities...)
+	}
+	fail(err, b.stored...)
 }
 
 func (b *editBatch) done(e pendingEdit) {
@@ -233,6 +252,7 @@ func (b *editBatch) write(ctx context.Context, edits []pendingEdit, writes []zkp
 	}
 	out, err := b.z.Write(ctx, zkpaths.Unfenced, writes)
 	if err != nil {
+		b.inDoubt = edits
 		fail(fmt.Errorf("write %s: %w", listPaths(edits), err), edits...)
 		return nil
 	}

@@ -1,6 +1,7 @@
 package adminzk_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -68,5 +69,36 @@ func TestConfigsAreNotAlteredUnderKRaft(t *testing.T) {
 	err := adminzk.AlterConfigs(t.Context(), s.guard, adminzk.Edit{Path: adminzk.AllBrokers, Change: addKey})
 	if _, ok := errors.AsType[*adminzk.KRaftError](err); !ok || s.node(adminzk.AllBrokers).Code != zkpaths.NoNode {
 		t.Errorf("the write was not refused: %v", err)
+	}
+}
+
+// interrupted is a session whose first Write is applied, and is then cut off before its answer.
+type interrupted struct {
+	adminzk.ReadWriter
+	cancel context.CancelFunc
+}
+
+func (z interrupted) Write(ctx context.Context, fence int32, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	out, _ := z.ReadWriter.Write(ctx, fence, writes)
+	z.cancel()
+	return out, ctx.Err()
+}
+
+// Otherwise the znodes would show settings that no broker applies until its next start.
+func TestInterruptedEditsAreAnnounced(t *testing.T) {
+	s := newSite(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	edit := func(id kafka.BrokerID) adminzk.Edit {
+		return adminzk.Edit{Path: zkpaths.BrokerConfigPath(id), Change: addKey}
+	}
+	err := adminzk.AlterConfigs(ctx, interrupted{s.mine, cancel}, edit(1), edit(2))
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("error: %v", err)
+	}
+	if notes, err := adminzk.Children(t.Context(), s.other, zkpaths.ConfigChanges); len(notes) != 2 {
+		t.Errorf("notifications: %v, %v", notes, err)
 	}
 }
