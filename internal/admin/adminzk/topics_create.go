@@ -108,14 +108,15 @@ func (t *creation) refused(out []zkpaths.Outcome) {
 	}
 }
 
-// fitting returns the first topics that fit into one transaction, and at least one.
+// fitting returns the first topics that fit into one transaction, and at least one. Each failure halves the
+// room, because a server with a lowered jute.maxbuffer drops the connection instead of refusing a large request.
 func fitting(topics []*creation) []*creation {
-	size := 0
+	size, room := 0, transactionBytes>>topics[0].failures
 	for i, t := range topics {
 		for _, w := range t.writes {
 			size += len(w.Path) + len(w.Data)
 		}
-		if size > transactionBytes {
+		if size > room {
 			return topics[:max(1, i)]
 		}
 	}
@@ -150,13 +151,10 @@ func transact(ctx context.Context, z Store, topics []*creation) {
 	}
 }
 
-// creationError returns why a transaction failed, or nil.
+// creationError returns why a transaction was refused.
 func creationError(writes []zkpaths.Write, out []zkpaths.Outcome) error {
 	i := lostwrite.Refused(out)
-	switch {
-	case i < 0:
-		return nil
-	case out[i].Code == zkpaths.NoNode:
+	if out[i].Code == zkpaths.NoNode {
 		return fmt.Errorf("create %s: its parent is missing; no broker or controller has prepared this ZooKeeper yet, start one", writes[i].Path)
 	}
 	return fmt.Errorf("create: %w", out[i].Error(writes[i].Path))
