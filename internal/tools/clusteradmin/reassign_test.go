@@ -179,8 +179,9 @@ func TestWaitLastsWhileABrokerCatchesUp(t *testing.T) {
 		err := AwaitMoves(t.Context(), io.Discard, func() ([]Result, error) {
 			for i := range results {
 				results[i] = Result{Result: resultComplete}
-				if time.Since(start) < time.Duration(i)*30*time.Second {
-					results[i] = Result{Result: ResultFailed, Error: "old replicas", looksStale: true}
+				// The broker learns of a move's start 50 seconds before its end, and shows the old replicas until then.
+				if untilEnd := time.Duration(i)*30*time.Second - time.Since(start); untilEnd > 0 {
+					results[i] = Result{Result: ResultFailed, Error: "old replicas", looksStale: untilEnd <= 50*time.Second}
 				}
 			}
 			return results, nil

@@ -112,7 +112,7 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 	// new replicas then, which a cancellation would have removed. The wait lasts as long as it catches up.
 	const metadataLag, busyBrokerLag = 3 * time.Second, time.Minute
 	lastMoving, lastNote, pause := time.Now(), "", 50*time.Millisecond
-	fewestStale := math.MaxInt // since the last move ended
+	leastBehind := math.MaxInt // since the last move ended
 	for first := true; ; first = false {
 		results, err := poll()
 		moving, stale := 0, 0
@@ -123,10 +123,12 @@ func AwaitMoves(ctx context.Context, notes io.Writer, poll func() ([]Result, err
 				stale++
 			}
 		}
+		// A broker catches up with a move in two steps, its start and its end. Between them, the move looks stale.
+		behind := 2*Failures(results) - stale
 		if moving > 0 {
-			fewestStale = math.MaxInt
-		} else if stale > 0 && stale < fewestStale {
-			fewestStale, lastMoving = stale, time.Now()
+			leastBehind = math.MaxInt
+		} else if stale > 0 && behind < leastBehind {
+			leastBehind, lastMoving = behind, time.Now()
 		}
 		note := lastNote
 		switch {
