@@ -8,7 +8,7 @@ import (
 )
 
 // Notifications of changed settings and ACLs stay for 15 minutes, and only a listing of all of them sets the watch
-// again. A watcher that kept up with a burst of n changes would so read n²/2 names. Each listing therefore earns a
+// again. A watcher that kept up with a burst of n changes would so read n²/2 names. A long listing therefore earns a
 // pause in proportion to its length, during which the directory's next notice waits. The next listing then finds many
 // changes at once. A waiting notice is never dropped or overtaken.
 //
