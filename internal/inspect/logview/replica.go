@@ -33,6 +33,7 @@ const Newest = math.MaxInt64
 type Replica struct {
 	Broker                    kafka.BrokerID
 	Err                       error // why the log cannot be read
+	Silent                    bool  // Err is that the broker has not answered in time
 	Start, End, HighWatermark int64
 	Epochs                    []commitlog.EpochEntry
 
