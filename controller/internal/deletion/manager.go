@@ -277,6 +277,9 @@ func TopicsOf(rs []statemachine.Replica) []string {
 
 // ForgetTopic removes a topic from memory, with its pending work and its reports.
 func (m *Manager) ForgetTopic(name string) {
+	if m.State.Queued(name) && m.State.Topic(name) != nil {
+		m.Recorder.TopicDeleted(name)
+	}
 	m.Explain.TopicGone(name)
 	m.Edits.ForgetCreation(m.State.Topic(name))
 	m.PartitionStateMachine.ForgetStates(name)

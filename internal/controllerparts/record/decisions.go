@@ -31,6 +31,13 @@ func (r *Recorder) ReassignmentCompleted(p *statemachine.Partition) {
 	}
 }
 
+// TopicDeleted reports that a topic that was queued for deletion is gone.
+func (r *Recorder) TopicDeleted(name string) {
+	if r.Observed() {
+		r.now.DeletedTopics = append(r.now.DeletedTopics, name)
+	}
+}
+
 // Reason says why state znodes are written.
 type Reason struct {
 	Cause        string

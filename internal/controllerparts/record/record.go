@@ -37,7 +37,8 @@ type Record struct {
 	OmittedProblems int               `json:"omitted_problems,omitempty"`
 	Result          *outcome.Result   `json:"result,omitempty"` // how a watch has ended, unless Problems or Error say that
 
-	Reassigned int `json:"reassigned,omitempty"` // how many partitions have reached their target replicas
+	Reassigned    int      `json:"reassigned,omitempty"` // how many partitions have reached their target replicas
+	DeletedTopics []string `json:"-"`                    // those whose deletion has ended
 
 	DiskAnswers []diskcheck.DiskAnswer `json:"disk_answers,omitempty"` // for the guard against lost disks
 
