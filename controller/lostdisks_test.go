@@ -120,3 +120,35 @@ func TestReassignmentEndsWhenTheFailureOfItsUnverifiedLeaderGetsAWitness(t *test
 	s.must(s.Stabilize())
 	s.wantReplicasOfGone("with a witness", 2)
 }
+
+func TestReassignmentEndsWhenItsOldLeaderAnswersLate(t *testing.T) {
+	s := newGuarded(t)
+	s.Crash(100)
+	s.disks.silent[1] = true
+	s.Candidate(101).Put(events.Startup{})
+	s.must(s.Stabilize())
+	s.reassignGone(2)
+	s.wantReplicasOfGone("while the leader is unverified", 1, 2, 3)
+
+	s.disks.silent[1] = false
+	s.Active().Put(s.disks.late)
+	s.must(s.Stabilize())
+	s.wantReplicasOfGone("after its answer", 2)
+}
+
+// As in Kafka, only the start of a target broker repeats phase A.
+func TestStartOfABrokerThatAReassignmentRemovesKeepsTheLeaderEpoch(t *testing.T) {
+	s := newGuarded(t)
+	s.Kill(2)
+	s.Kill(3)
+	s.must(s.Stabilize())
+	s.reassignGone(1, 2)
+	before, _ := s.Leadership(gone0)
+
+	s.must(s.Start(3, nil))
+	s.must(s.Stabilize())
+	s.wantReplicasOfGone("while a target is down", 1, 2, 3)
+	if after, _ := s.Leadership(gone0); after.LeaderEpoch != before.LeaderEpoch {
+		t.Errorf("the leader epoch rose from %d to %d", before.LeaderEpoch, after.LeaderEpoch)
+	}
+}

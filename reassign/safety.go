@@ -214,11 +214,3 @@ func notWritten(ps, written []*statemachine.Partition) []*statemachine.Partition
 func (rm *Manager) allowsEnd(p *statemachine.Partition, a kafka.ReplicaAssignment) bool {
 	return !rm.Settings.GuardsDisks || rm.LostDisks.AllowsEnd(p, a)
 }
-
-// awaitedBy returns the brokers whose start may let a move go on. In Kafka those are its target.
-func (rm *Manager) awaitedBy(a kafka.ReplicaAssignment) []kafka.BrokerID {
-	if rm.Settings.GuardsDisks {
-		return a.Replicas // any of them may have been the leader that allowsEnd waited for
-	}
-	return a.Target()
-}

@@ -73,20 +73,26 @@ func (rm *Manager) EndRecoveredMoves(ctx context.Context, id kafka.BrokerID, rec
 	return rm.MaybeCompleteReassignment(ctx, ps)
 }
 
-// MaybeResumeReassignments continues the reassignments whose target includes one of the brokers.
+// MaybeResumeReassignments continues the reassignments whose target includes one of the brokers. It also ends those
+// that have waited only for the guard's check of one of them.
 func (rm *Manager) MaybeResumeReassignments(ctx context.Context, ids []kafka.BrokerID) error {
-	var tps []*statemachine.Partition
+	listed := func(id kafka.BrokerID) bool { return slices.Contains(ids, id) }
+	var resumed, mayEnd []*statemachine.Partition
 	for _, tp := range rm.State.MovingPartitions() {
-		p := rm.State.Partition(tp)
-		if p == nil {
-			continue
-		}
-		awaited := rm.awaitedBy(p.Assignment)
-		if slices.ContainsFunc(awaited, func(id kafka.BrokerID) bool { return slices.Contains(ids, id) }) {
-			tps = append(tps, p)
+		switch p := rm.State.Partition(tp); {
+		case p == nil:
+		case slices.ContainsFunc(p.Assignment.Target(), listed):
+			resumed = append(resumed, p)
+		case rm.Settings.GuardsDisks && slices.ContainsFunc(p.Assignment.Removing, listed):
+			// That broker may have been the leader that allowsEnd waited for. Phase A would cost a needless leader epoch.
+			mayEnd = append(mayEnd, p)
 		}
 	}
-	return rm.continueMoves(ctx, tps)
+	if err := rm.continueMoves(ctx, resumed); err != nil {
+		return err
+	}
+	_, err := rm.ReadAndMaybeComplete(ctx, mayEnd, rm.Settings.LeadersWriteISRs())
+	return err
 }
 
 // continueMoves continues stored moves.
@@ -107,9 +113,9 @@ func (rm *Manager) triggerStored(ctx context.Context, moves []Move, message stri
 	return nil
 }
 
-// ReadAndMaybeComplete is MaybeCompleteReassignment for states that must be read, and watched again. It reuses ps.
-func (rm *Manager) ReadAndMaybeComplete(ctx context.Context, ps []*statemachine.Partition) (anyReady bool, err error) {
-	zk, err := rm.ZKClient.ReadStates(ctx, ps, true)
+// ReadAndMaybeComplete is MaybeCompleteReassignment for states that must be read, and perhaps watched again. It reuses ps.
+func (rm *Manager) ReadAndMaybeComplete(ctx context.Context, ps []*statemachine.Partition, watch bool) (anyReady bool, err error) {
+	zk, err := rm.ZKClient.ReadStates(ctx, ps, watch)
 	if err != nil {
 		return false, err
 	}
