@@ -38,13 +38,14 @@ type guarded struct {
 	disks *fakeDisks
 }
 
-func newGuarded(t *testing.T) guarded {
+func newGuarded(t *testing.T) guarded { return newGuardedWith(t, controller.Options{}) }
+
+func newGuardedWith(t *testing.T, o controller.Options) guarded {
 	disks := &fakeDisks{
 		noFolder: map[kafka.BrokerID][]kafka.TopicPartition{},
 		silent:   map[kafka.BrokerID]bool{},
 		asked:    map[kafka.BrokerID]diskcheck.DiskQuestion{},
 	}
-	var o controller.Options
 	o.Disks = disks
 	return guarded{newSimulated(t, o), disks}
 }
@@ -150,5 +151,28 @@ func TestStartOfABrokerThatAReassignmentRemovesKeepsTheLeaderEpoch(t *testing.T)
 	s.wantReplicasOfGone("while a target is down", 1, 2, 3)
 	if after, _ := s.Leadership(gone0); after.LeaderEpoch != before.LeaderEpoch {
 		t.Errorf("the leader epoch rose from %d to %d", before.LeaderEpoch, after.LeaderEpoch)
+	}
+}
+
+// A leader that is shutting down has all records, while a follower that has crashed may have lost the end of its log.
+func TestRestartedFollowerDoesNotReplaceALeaderThatIsShuttingDown(t *testing.T) {
+	var o controller.Options
+	o.Version = kafka.V2_6IV0 // such a leader can still add a follower to the ISR
+	s := newGuardedWith(t, o)
+	s.Kill(2)
+	s.Kill(3)
+	s.must(s.Stabilize())
+	s.Active().Put(events.ControlledShutdown{Broker: 1, BrokerEpoch: s.Brokers[1].Epoch, Reply: func(kafka.ErrorCode, []kafka.TopicPartition) {}})
+	s.must(s.Start(3, nil))
+	s.must(s.Stabilize())
+	if l, _ := s.Leadership(gone0); l.Leader != 1 || !slices.Contains(l.ISR, 3) {
+		t.Fatalf("before the restart, the leader is %d and the ISR %v", l.Leader, l.ISR)
+	}
+
+	s.Lagging[3] = true
+	s.must(s.Bounce(3))
+	s.must(s.Stabilize())
+	if l, _ := s.Leadership(gone0); l.Leader != 1 || !slices.Equal(l.ISR, []kafka.BrokerID{1}) {
+		t.Errorf("the leader is %d and the ISR %v, want broker 1 alone", l.Leader, l.ISR)
 	}
 }

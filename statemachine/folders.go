@@ -99,6 +99,8 @@ func (c *Context) mayHaveLastCopy(r Replica, isr []kafka.BrokerID) bool {
 		return false
 	}
 	anyWithheld := slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return c.Withheld(r.Partition, id) })
-	otherVerified := slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return id != r.Broker && c.Verified(r.Partition, id) })
-	return anyWithheld && !otherVerified
+	otherHasFolder := slices.ContainsFunc(isr, func(id kafka.BrokerID) bool {
+		return id != r.Broker && c.OnlineOrShutting(r.Partition, id) && !c.Withheld(r.Partition, id)
+	})
+	return anyWithheld && !otherHasFolder
 }
