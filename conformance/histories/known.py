@@ -74,6 +74,18 @@ def target_is_down(d: Difference) -> bool:
     return down_but_in_isr and we_wait and d.kafka.leader == -1
 
 
+def guard_keeps_old_replicas(d: Difference) -> bool:
+    """If a target is in the ISR but down, our guard against lost disks waits for it. Kafka ends the reassignment."""
+    target = set(d.kafka.replicas)
+    down_but_in_isr = target <= set(d.ours.isr) and bool(target - set(d.step.live))
+    kafka_ended = not d.kafka.moving and not d.kafka.plan
+    our_target = d.ours.plan if d.protocol == "2.3" else without(d.ours.replicas, d.ours.removing)
+    old_ones_stay = target < set(d.ours.replicas) == {*d.before.replicas, *target}
+    we_wait = our_target == d.kafka.replicas and old_ones_stay and d.ours.leader == d.before.leader
+    at_most_phase_a = d.ours.leader_epoch <= d.our_before.leader_epoch + 1
+    return down_but_in_isr and kafka_ended and we_wait and at_most_phase_a
+
+
 def hand_over(d: Difference) -> bool:
     """If a new target drops the leader, we elect another in-sync replica. Kafka leaves no leader."""
     handed_over = d.ours.leader in without(d.before.isr, given_up(d)) and d.kafka.leader == -1
@@ -143,7 +155,7 @@ def deletion_after_offline_move(d: Difference) -> bool:
     return any(step.partition(d.name).replicas != d.before.replicas for step in outage)
 
 
-ALWAYS = [entry_of_deleted_topic, delete_while_moving, target_is_down]
+ALWAYS = [entry_of_deleted_topic, delete_while_moving, target_is_down, guard_keeps_old_replicas]
 FROM_2_4 = [
     *ALWAYS,
     last_in_sync_replica,
