@@ -62,7 +62,12 @@ func (s step) then(next func(*cluster) error) step {
 	return s
 }
 
-func awaitDeletions(c *cluster) error { return c.awaitNoChildren("/admin/delete_topics") }
+func awaitDeletions(c *cluster) error { return c.awaitChildren("/admin/delete_topics", 0) }
+
+// awaitCreations keeps an idle moment from ending the measurement before the controller has seen the new topics.
+func awaitCreations(c *cluster) error {
+	return c.awaitChildren("/brokers/topics/"+c.topics[len(c.topics)-1]+"/partitions", c.partitions)
+}
 
 var create = change("topics create $topics --partitions $count --replication-factor 2 $brokers")
 
@@ -177,7 +182,7 @@ var scripts = []script{
 	// With --zookeeper, commands write znodes, and the controller's watchers do the work. Brokers
 	// of Kafka 2.6 announce their ISR changes by znode too.
 	{"watchers", "--profile 2.6", []step{
-		change("topics create $topics --partitions $count --replication-factor 2 $zk"),
+		change("topics create $topics --partitions $count --replication-factor 2 $zk").then(awaitCreations),
 		change("topics alter $topics --set retention.ms=86400000 -y $zk"),
 		change("zk delete /controller --force -y $zk"),
 		change("fault kill 2 $admin"),

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -159,16 +160,17 @@ func (c *cluster) command(line string, findings bool) error {
 	return nil
 }
 
-// awaitNoChildren waits until the controller has worked off the children of a znode.
-func (c *cluster) awaitNoChildren(path string) error {
+// awaitChildren waits until the controller has given a znode a number of children. A missing znode is waited for.
+func (c *cluster) awaitChildren(path string, count int) (err error) {
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
 		if _, err := awaitIdle(c.server.Process.Pid); err != nil {
 			return err
 		}
-		out, err := exec.Command(c.program, slices.Concat([]string{"zk", "ls", path}, c.words["zk"])...).Output()
-		if err != nil || len(bytes.TrimSpace(out)) == 0 {
-			return err
+		var out []byte
+		out, err = exec.Command(c.program, slices.Concat([]string{"zk", "ls", path}, c.words["zk"])...).Output()
+		if err == nil && len(bytes.Fields(out)) == count {
+			return nil
 		}
 	}
-	return fmt.Errorf("%s still has children after %v", path, timeout)
+	return errors.Join(fmt.Errorf("%s does not have %d children after %v", path, count, timeout), err)
 }
