@@ -103,7 +103,8 @@ func TestReassignmentEndsWhenItsTargetStartsEmpty(t *testing.T) {
 	s.wantReplicasOfGone("after the empty start", 1)
 }
 
-func TestReassignmentEndsWhenTheFailureOfItsUnverifiedLeaderGetsAWitness(t *testing.T) {
+// awaitingUnverifiedLeader returns a cluster in which gone-0 moves to broker 2, but its leader 1 has not answered the guard.
+func awaitingUnverifiedLeader(t *testing.T) guarded {
 	s := newGuarded(t)
 	s.Crash(100)
 	s.disks.silent[1] = true
@@ -111,7 +112,11 @@ func TestReassignmentEndsWhenTheFailureOfItsUnverifiedLeaderGetsAWitness(t *test
 	s.must(s.Stabilize())
 	s.reassignGone(2)
 	s.wantReplicasOfGone("while the leader is unverified", 1, 2, 3)
+	return s
+}
 
+func TestReassignmentEndsWhenTheFailureOfItsUnverifiedLeaderGetsAWitness(t *testing.T) {
+	s := awaitingUnverifiedLeader(t)
 	session := s.Brokers[2].Session
 	s.killAll()(1)
 	s.wantReplicasOfGone("without a witness", 1, 2, 3)
@@ -123,14 +128,7 @@ func TestReassignmentEndsWhenTheFailureOfItsUnverifiedLeaderGetsAWitness(t *test
 }
 
 func TestReassignmentEndsWhenItsOldLeaderAnswersLate(t *testing.T) {
-	s := newGuarded(t)
-	s.Crash(100)
-	s.disks.silent[1] = true
-	s.Candidate(101).Put(events.Startup{})
-	s.must(s.Stabilize())
-	s.reassignGone(2)
-	s.wantReplicasOfGone("while the leader is unverified", 1, 2, 3)
-
+	s := awaitingUnverifiedLeader(t)
 	s.disks.silent[1] = false
 	s.Active().Put(s.disks.late)
 	s.must(s.Stabilize())
