@@ -174,3 +174,18 @@ func TestRestartedFollowerDoesNotReplaceALeaderThatIsShuttingDown(t *testing.T) 
 		t.Errorf("the leader is %d and the ISR %v, want broker 1 alone", l.Leader, l.ISR)
 	}
 }
+
+// Either of them may have the last copy, since the third member may be empty.
+func TestMembersThatDieTogetherStayInTheISRBesideAnUnverifiedOne(t *testing.T) {
+	s := newGuarded(t)
+	s.Crash(100)
+	s.disks.silent[3] = true
+	s.Candidate(101).Put(events.Startup{})
+	s.must(s.Stabilize())
+	s.Kill(1)
+	s.Kill(2)
+	s.must(s.Stabilize())
+	if l, _ := s.Leadership(gone0); l.Leader != kafka.NoLeader || len(l.ISR) != 3 {
+		t.Errorf("the leader is %d and the ISR %v, want no leader and all three members", l.Leader, l.ISR)
+	}
+}
