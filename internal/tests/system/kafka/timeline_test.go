@@ -31,7 +31,7 @@ func checkImportedElection(t *testing.T, z *testenv.ZKServer, partition int32, l
 		return err == nil && state.Leader == leader
 	})
 	file := filepath.Join(t.TempDir(), "log.jsonl")
-	program.Must(t, "timeline", "import", z.DataDir(), "-o", file)
+	program.Must(t, "timeline", "import", z.DataDir(), file)
 	out := program.Must(t, "timeline", "explain", tp.String(), file, "-o", "json")
 	var x timeline.Explanation
 	if err := json.Unmarshal([]byte(out), &x); err != nil || x.Written == nil {

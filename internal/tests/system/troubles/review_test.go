@@ -14,7 +14,7 @@ import (
 // importEvents returns an event log made from ZooKeeper's transaction logs.
 func (c *cluster) importEvents() string {
 	events := filepath.Join(c.TempDir(), "events.jsonl")
-	program.Must(c.T, "timeline", "import", c.zk.DataDir(), "-o", events)
+	program.Must(c.T, "timeline", "import", c.zk.DataDir(), events)
 	return events
 }
 
