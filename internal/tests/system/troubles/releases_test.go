@@ -91,6 +91,6 @@ func oldDefaults(c *cluster) {
 	c.create("one", strconv.Itoa(source), "min.insync.replicas=1")
 	c.produce("one").check()
 	c.beginMove("one", slow, source, slow)
-	c.want(0, "0 warnings.* unfinished: 1 reassignment$", "doctor", "--zookeeper", c.zk.Addr(), "--confirm", "0", "--ignore", "under-replicated")
-	c.want(1, "unclean.* one-0", "rehearse", "kill", strconv.Itoa(source), "--zookeeper", c.zk.Addr())
+	c.want(0, "0 warnings.* unfinished: 1 reassignment$", "doctor", "--probe=false", "--zookeeper", c.zk.Addr(), "--confirm", "0", "--ignore", "under-replicated")
+	c.want(1, "unclean.* one-0", "rehearse", "kill", strconv.Itoa(source), "--probe=false", "--zookeeper", c.zk.Addr())
 }

@@ -113,7 +113,7 @@ func reassignmentIsUndone(c *cluster) {
 	c.session(func(z *zk.Conn) { c.must(z.Delete("/admin/reassign_partitions", -1)) })
 	c.edit(path, `\[7,8,1,2\]`, `[1,2]`)
 	repair := c.awaitFinding("reassignment-inconsistent t-0: .*fail at every election")
-	c.want(0, "^possible, with warnings.*differs-from-kafka t-0", "rehearse", "failover", "--zookeeper", c.zk.Addr())
+	c.want(0, "^possible, with warnings.*differs-from-kafka t-0", "rehearse", "failover", "--probe=false", "--zookeeper", c.zk.Addr())
 	if c.brokers[1].Version != "2.4.1" { // whose next controller would store an empty list instead
 		c.session(func(z *zk.Conn) { c.must(z.Delete("/controller", -1)) })
 		c.flags = append(slices.Clone(c.flags), "--confirm", "2s")
