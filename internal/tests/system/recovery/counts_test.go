@@ -18,11 +18,11 @@ func TestLastPartitionsAreLostWithABroker(t *testing.T) {
 	const offsetsPartitions, keyedPartitions = 50, 6
 	c := startEmptyCluster(t, "2.4.1", 1, "", "min.insync.replicas=1", "offsets.topic.replication.factor=1", fmt.Sprint("offsets.topic.num.partitions=", offsetsPartitions))
 	c.create("orders")
-	c.write(c.producer, "orders")
 	committed := map[string]int64{}
-	for i := range int64(30) {
+	for i := range 30 {
 		group := fmt.Sprint("group-", i)
-		committed[group] = 100 + i
+		c.write(c.producer, "orders")
+		committed[group] = ends(c.acked["orders"])[0]
 		c.await("the commit of "+group, func(admin *kadm.Client) error {
 			var offsets kadm.Offsets
 			offsets.AddOffset("orders", 0, committed[group], -1)

@@ -50,18 +50,38 @@ func (o operator) try(key string, edits ...string) (output string, code int) {
 				o.Fatalf("the page no longer has %q in\n%s", edits[i], block)
 			}
 		}
-		script := strings.NewReplacer(edits...).Replace(block)
-		cmd := testenv.Command(o.Context(), "sh", "-ec", `zkcontroller() { "$PROGRAM" "$@"; }; `+script)
-		cmd.Dir, cmd.Env = o.dir, append(os.Environ(), "PROGRAM="+program.Path, "ZKC_ZOOKEEPER="+o.zk, "LC_ALL=C") // as in many containers
-		out, err := cmd.CombinedOutput()
-		if cmd.ProcessState == nil {
-			o.Fatal(err)
-		}
-		o.Logf("$ %s%s", script, out)
-		return string(out), cmd.ProcessState.ExitCode()
+		return o.shell(strings.NewReplacer(edits...).Replace(block))
 	}
 	o.Fatalf("the page has no command with %q", key)
 	return "", 0
+}
+
+func (o operator) shell(script string) (output string, code int) {
+	o.Helper()
+	cmd := testenv.Command(o.Context(), "sh", "-ec", `zkcontroller() { "$PROGRAM" "$@"; }; `+script)
+	cmd.Dir, cmd.Env = o.dir, append(os.Environ(), "PROGRAM="+program.Path, "ZKC_ZOOKEEPER="+o.zk, "LC_ALL=C") // as in many containers
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		o.Fatal(err)
+	}
+	o.Logf("$ %s%s", script, out)
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// The commands that build prints for the time before the brokers start, and after.
+var (
+	folderCommands  = regexp.MustCompile(`(?m)^  # broker .*\n(  .*\n)+`)
+	reassignCommand = regexp.MustCompile(`(?m)^  printf .* reassign execute .*\n`)
+)
+
+// pastePrinted runs the commands of this kind, if the output of build has any.
+func (o operator) pastePrinted(commands *regexp.Regexp, output string) {
+	o.Helper()
+	for _, script := range commands.FindAllString(output, -1) {
+		if _, code := o.shell("SAVE=saved\n" + script); code != 0 {
+			o.Fatalf("a printed command: exit code %d", code)
+		}
+	}
 }
 
 // paste is try for commands that must succeed.

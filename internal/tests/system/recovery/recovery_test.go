@@ -161,10 +161,12 @@ func (c *cluster) survive(l loss) {
 			c.Fatalf("%s lacks the topic %s", m, late)
 		}
 	}
+	o.pastePrinted(folderCommands, out) // broker 1 may have missed a compaction
 	c.startInOrder(l.starts)
 	if out := o.paste("zkcontroller wait", "30m", testenv.Patience.String()); !strings.Contains(out, "0 errors, 0 warnings") {
 		c.Fatal("doctor must find nothing")
 	}
+	o.pastePrinted(reassignCommand, out)
 
 	if live {
 		c.checkACL(eveMayNotRead())

@@ -423,7 +423,7 @@ func (p *brokerPair) scanned(broker int, topic string) logscan.Replica {
 func (p *brokerPair) checkCopies(output string, broker int, folder string) {
 	p.Helper()
 	save := p.TempDir()
-	p.shell(regexp.MustCompile(`(?m)^  # broker .*\n(  .*\n)+`).FindString(output), "SAVE="+save)
+	p.shell(folderCommands.FindString(output), "SAVE="+save)
 	copies, _ := filepath.Glob(save + "/*/*")
 	if len(copies) != 1 || filepath.Base(copies[0]) != folder {
 		p.Errorf("want a copy of %s, got %q", folder, copies)
