@@ -5,6 +5,7 @@
 package userfile
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"io/fs"
@@ -38,14 +39,24 @@ func Read(path string, kind Kind) ([]byte, error) {
 
 // ReadAll is like Read for a stream, which errors call name.
 func ReadAll(r io.Reader, name string, kind Kind) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, int64(kind)+1))
-	if err != nil {
-		return nil, err
+	// io.ReadAll would join its pieces before the size can be checked, and so an endless stream would take twice the limit.
+	var pieces [][]byte
+	var last []byte
+	for total := 0; ; {
+		if len(last) == cap(last) {
+			pieces, last = append(pieces, last), make([]byte, 0, min(max(total, 4<<10), 1<<20))
+		}
+		n, err := r.Read(last[len(last):cap(last)])
+		last, total = last[:len(last)+n], total+n
+		switch {
+		case total > int(kind):
+			return nil, kind.exceeded(name)
+		case err == io.EOF:
+			return bytes.Join(append(pieces, last), nil), nil
+		case err != nil:
+			return nil, err
+		}
 	}
-	if len(data) > int(kind) {
-		return nil, kind.exceeded(name)
-	}
-	return data, nil
 }
 
 // TooLargeError says that a file exceeds the limit of its kind.

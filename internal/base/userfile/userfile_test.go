@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"testing/iotest"
 )
@@ -40,5 +41,19 @@ func TestErrorsAreKept(t *testing.T) {
 	}
 	if _, err := ReadAll(iotest.ErrReader(io.ErrUnexpectedEOF), "pipe", Plan); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a broken stream: %v", err)
+	}
+}
+
+func TestLongStreamIsRefusedWithoutACopy(t *testing.T) {
+	stream := bytes.NewReader(make([]byte, 2*Store))
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := ReadAll(stream, "pipe", Store)
+	runtime.ReadMemStats(&after)
+	if !errors.As(err, new(*TooLargeError)) {
+		t.Fatalf("got %v", err)
+	}
+	if allocated := Kind(after.TotalAlloc - before.TotalAlloc); allocated > Store*3/2 {
+		t.Errorf("allocated %d MiB for a limit of %d MiB", allocated>>20, Store>>20)
 	}
 }
