@@ -129,7 +129,7 @@ func (s script) keysOfRun() []string {
 	if !s.LeastRights {
 		return s.securityKeys()
 	}
-	return slices.Concat(s.securityKeys(), s.File, []string{"inter.broker.protocol.version=" + s.Kafka})
+	return slices.Concat(s.securityKeys(), s.File, []string{"inter.broker.protocol.version=" + s.Kafka, "delete.topic.enable=true"})
 }
 
 const topicACLs = zkpaths.ACLs + "/Topic"
