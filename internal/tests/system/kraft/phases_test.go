@@ -44,7 +44,7 @@ func TestThereAndBack(t *testing.T) {
 	g.Delete(zkpaths.BrokerIDs)
 	g.Broker(4, "")
 	s := newStage(t, g)
-	s.spawn(s.zk, "broker --ids 1-3 --profile 3.9")
+	s.spawn(s.zk, "broker --ids 1-3 --profile 3.9 --force") // the tree is made up, so no replica has records
 	s.await("the brokers", func() bool { return len(s.cluster().Brokers) == 4 })
 	tap := treetest.NewTap(t, s.zk)
 	ours := s.candidate(tap.Addr)
