@@ -33,8 +33,9 @@ const (
 
 // candidate starts our controller.
 func (s *stage) candidate(zk string) *testenv.Process {
-	port := testenv.FreePort(s.whole)
-	return s.spawn(zk, fmt.Sprintf("run --broker-id %d --inter-broker-protocol-version 3.9 --listener PLAINTEXT://127.0.0.1:%d", candidateID, port))
+	// The trees are made up, so the guard would take every replica for lost.
+	const command = "run --broker-id %d --inter-broker-protocol-version 3.9 --listener PLAINTEXT://127.0.0.1:%d --guard-lost-disks=false"
+	return s.spawn(zk, fmt.Sprintf(command, candidateID, testenv.FreePort(s.whole)))
 }
 
 // Our controller hands emulated brokers over to a real KRaft controller and takes them back.
