@@ -162,3 +162,33 @@ func TestBrokerThatCatchesUpDuringItsBrokerChangeIsRegistered(t *testing.T) {
 		t.Errorf("%q draws broker 2 as %q, and /brokers/ids as %s", s.Says, box, registered)
 	}
 }
+
+// The same holds after a quick restart, where /brokers/ids has listed the broker all along.
+func TestBouncedBrokerThatCatchesUpDuringItsBrokerChangeRuns(t *testing.T) {
+	bounced := fault(10, "broker 2 killed and started again")
+	bounced.Fault = &eventlog.Fault{Op: "bounce"}
+	restarted := changing(watch(1, 10, "BrokerChange", zkpaths.BrokerIDs), timeline.CauseEpochBump, 3, 2, ids{1, 2}, ids{1, 2})
+	s := latest(t, ringOf(bounced, restarted, proposal(10, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2}))).Steps[1]
+	if box := s.Brokers[1].Says; box == "starting" {
+		t.Errorf("%q draws broker 2 as %q", s.Says, box)
+	}
+}
+
+func TestOldLeaderThatCatchesUpDuringItsBrokerChangeFollows(t *testing.T) {
+	led := proposal(0, eventlog.ViaZnode, 0, 0, ids{2}, ids{2, 1})
+	led.Broker = 2
+	cut := fault(1, "broker 2 cut off from ZooKeeper")
+	cut.Fault = &eventlog.Fault{Op: "cut-zookeeper"}
+	left := changing(brokerLeft(1, 20), timeline.CauseReplicaOffline, 2, 1, ids{2, 1}, ids{1})
+	left.Changes[0].From.Leader = 2
+	left.Values = []timeline.Value{{Path: zkpaths.BrokerIDs, Listed: true, Children: []string{"1", "3"}, Count: 2}}
+	caughtUp := proposal(30, eventlog.ViaZnode, 2, 1, ids{1}, ids{1, 2})
+	r := latest(t, ringOf(led, cut, left, fault(30, "broker 2 reconnected"), caughtUp))
+	wantSteps(t, r, "reconnected", "has caught up", "writes the ISR")
+	if box := r.Steps[0].Brokers[1]; box.Says != "leader" || box.Caveat != NotRegistered {
+		t.Errorf("at first broker 2 is drawn as %+v", box)
+	}
+	if box := r.Steps[1].Brokers[1]; box.Says != "out of sync" || box.Follows != "broker 1" || box.Caveat != "" {
+		t.Errorf("when it has caught up, broker 2 is drawn as %+v", box)
+	}
+}
