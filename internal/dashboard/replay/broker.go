@@ -16,8 +16,11 @@ type broker struct {
 	unregistered bool
 	lived        bool      // a registration or a fault has shown that the id is no typo
 	joined       time.Time // when the controller last found a new registration
+	started      time.Time // when a fault began its present process
 	process      process
 	paused       string // the words of the fault that keeps it from fetching the followed partition
+
+	registeredEarly bool // its fetching has shown a registration whose BrokerChange is still to come
 
 	// Of the followed partition.
 	knows            *timeline.State
@@ -71,10 +74,10 @@ func (b *broker) leave() {
 
 // register applies a new registration.
 func (b *broker) register() {
-	if b.process != outlasting {
+	if b.process != outlasting && !b.registeredEarly {
 		b.endProcess(asRegistered)
 	}
-	b.unregistered, b.process = false, asRegistered
+	b.unregistered, b.registeredEarly, b.process = false, false, asRegistered
 }
 
 // applyFault applies a fault.
@@ -91,6 +94,7 @@ func (w *clusterState) applyFault(note *timeline.Event) {
 			b.endProcess(dead)
 		case op == "start", op == "bounce", op == "restart" && b.isDown():
 			b.endProcess(starting)
+			b.started = note.Time
 		case op == "restart":
 			b.process = restarting
 		case op == "stop":

@@ -163,14 +163,38 @@ func TestBrokerThatCatchesUpDuringItsBrokerChangeIsRegistered(t *testing.T) {
 	}
 }
 
-// The same holds after a quick restart, where /brokers/ids has listed the broker all along.
-func TestBouncedBrokerThatCatchesUpDuringItsBrokerChangeRuns(t *testing.T) {
-	bounced := fault(10, "broker 2 killed and started again")
-	bounced.Fault = &eventlog.Fault{Op: "bounce"}
-	restarted := changing(watch(1, 10, "BrokerChange", zkpaths.BrokerIDs), timeline.CauseEpochBump, 3, 2, ids{1, 2}, ids{1, 2})
-	s := latest(t, ringOf(bounced, restarted, proposal(10, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2}))).Steps[1]
-	if box := s.Brokers[1].Says; box == "starting" {
-		t.Errorf("%q draws broker 2 as %q", s.Says, box)
+func bounce(seconds float64) timeline.Event {
+	e := fault(seconds, "broker 2 killed and started again")
+	e.Fault = &eventlog.Fault{Op: "bounce"}
+	return e
+}
+
+// wantFollower checks that broker 2 follows broker 1 in some steps.
+func wantFollower(t *testing.T, steps []Step) {
+	t.Helper()
+	for _, s := range steps {
+		if box := s.Brokers[1]; box.Follows != "broker 1" || box.Caveat == NotRegistered {
+			t.Errorf("%q draws broker 2 as %+v", s.Says, box)
+		}
+	}
+}
+
+// After a quick restart, /brokers/ids has listed the broker all along.
+func TestBouncedBrokerThatCatchesUpDuringItsBrokerChangeFollows(t *testing.T) {
+	joined := changing(watch(1, 10, "BrokerChange", zkpaths.BrokerIDs), timeline.CauseEpochBump, 3, 2, ids{1, 2}, ids{1, 2})
+	joined.Joined = ids{2}
+	r := latest(t, ringOf(bounce(10), joined, proposal(10, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2})))
+	wantSteps(t, r, "started again", "has caught up", "writes the ISR", "broker 2 joined", "raises the leader epoch")
+	wantFollower(t, r.Steps[1:])
+}
+
+func TestFetchBeforeABounceSaysNothingOfTheNewProcess(t *testing.T) {
+	caughtUp := proposal(10.05, eventlog.ViaZnode, 1, 1, ids{1}, ids{1, 2})
+	caughtUp.Proposal.Began = at(9.95)
+	r := latest(t, ringOf(bounce(10), caughtUp))
+	wantSteps(t, r, "started again", "has caught up", "writes the ISR")
+	if box := r.Steps[2].Brokers[1]; box.Says != "starting" {
+		t.Errorf("broker 2 is drawn as %+v", box)
 	}
 }
 
@@ -183,12 +207,15 @@ func TestOldLeaderThatCatchesUpDuringItsBrokerChangeFollows(t *testing.T) {
 	left.Changes[0].From.Leader = 2
 	left.Values = []timeline.Value{{Path: zkpaths.BrokerIDs, Listed: true, Children: []string{"1", "3"}, Count: 2}}
 	caughtUp := proposal(30, eventlog.ViaZnode, 2, 1, ids{1}, ids{1, 2})
-	r := latest(t, ringOf(led, cut, left, fault(30, "broker 2 reconnected"), caughtUp))
-	wantSteps(t, r, "reconnected", "has caught up", "writes the ISR")
+	joined := changing(watch(2, 30, "BrokerChange", zkpaths.BrokerIDs), timeline.CauseEpochBump, 4, 2, ids{1, 2}, ids{1, 2})
+	joined.Joined = ids{2}
+	r := latest(t, ringOf(led, cut, left, fault(30, "broker 2 reconnected"), joined, caughtUp))
+	wantSteps(t, r, "reconnected", "has caught up", "writes the ISR", "broker 2 joined", "raises the leader epoch")
 	if box := r.Steps[0].Brokers[1]; box.Says != "leader" || box.Caveat != NotRegistered {
 		t.Errorf("at first broker 2 is drawn as %+v", box)
 	}
-	if box := r.Steps[1].Brokers[1]; box.Says != "out of sync" || box.Follows != "broker 1" || box.Caveat != "" {
-		t.Errorf("when it has caught up, broker 2 is drawn as %+v", box)
+	wantFollower(t, r.Steps[1:])
+	if r.Steps[4].Brokers[1].Batch == nil {
+		t.Error("broker 2 has lost its batch, although it has not restarted")
 	}
 }
