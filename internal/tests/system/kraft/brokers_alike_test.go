@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,14 +28,15 @@ import (
 // eitherBroker is a process of Kafka 3.9.1 or of "broker --controller" with the same configuration.
 type eitherBroker struct {
 	*clientRig
-	kind      string // "real" or "emulated"
+	whole     testing.TB // owns the process, which must outlast the row that starts it
+	kind      string     // "real" or "emulated"
 	id, port  int
 	addr, dir string
 	process   *testenv.Process
 }
 
 func newEitherBroker(r *clientRig, kind string, id int) *eitherBroker {
-	b := &eitherBroker{clientRig: r, kind: kind, id: id, port: r.freePort(), dir: r.t.TempDir()}
+	b := &eitherBroker{clientRig: r, whole: r.t, kind: kind, id: id, port: r.freePort(), dir: r.t.TempDir()}
 	b.addr = fmt.Sprint("127.0.0.1:", b.port)
 	r.seeds = append(r.seeds, b.addr)
 	return b
@@ -68,21 +70,23 @@ func (b *eitherBroker) launch(keys string) {
 	}
 	cmd := exec.CommandContext(b.ctx, args[0], append(args[1:], "server.properties")...)
 	cmd.Dir = b.dir
-	b.process = testenv.Start(b.t, "the "+b.kind+" broker", cmd)
+	b.process = testenv.Start(b.whole, "the "+b.kind+" broker", cmd)
 }
 
 // start is like launch, and waits until a controller has told the broker of the live brokers.
 func (b *eitherBroker) start(keys string) {
 	b.launch(keys)
-	b.await("the broker serves", func() bool {
-		conn, err := wire.Dial(b.ctx, b.addr, wire.DialOptions{})
-		if err != nil {
-			return false
-		}
-		defer conn.Close()
-		resp, err := conn.Request(b.ctx, &kmsg.MetadataRequest{Version: 1})
-		return err == nil && len(resp.(*kmsg.MetadataResponse).Brokers) > 0
-	})
+	b.await("the broker serves", func() bool { return hasMetadata(b.ctx, b.addr) })
+}
+
+func hasMetadata(ctx context.Context, broker string) bool {
+	conn, err := wire.Dial(ctx, broker, wire.DialOptions{})
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	resp, err := conn.Request(ctx, &kmsg.MetadataRequest{Version: 1})
+	return err == nil && len(resp.(*kmsg.MetadataResponse).Brokers) > 0
 }
 
 func (b *eitherBroker) end(signal syscall.Signal) {
