@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -249,13 +250,15 @@ func TestCheckRealBrokers(t *testing.T) {
 func TestCheckRealOutage(t *testing.T) {
 	l := newCheckLab(t, zkmeta.NewTree())
 	listeners := []string{"inter.broker.listener.name=INTERNAL", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"}
-	settings := append(slices.Clone(listeners), "listeners=PLAINTEXT://"+l.address()+",INTERNAL://"+l.address(), "num.partitions=6",
+	plain := l.address()
+	settings := append(slices.Clone(listeners), "listeners=PLAINTEXT://"+plain+",INTERNAL://"+l.address(), "num.partitions=6",
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "initial.broker.registration.timeout.ms=180000",
 		"listener.name.internal.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=admin password="+
 			krafttest.Secret+" user_admin="+krafttest.Secret+";")
 	controller := l.file("c", krafttest.ControllerFile, listeners...)
 	broker := l.file("b", krafttest.BrokerFile, append(slices.Clone(settings), "zookeeper.metadata.migration.enable", "controller.listener.names")...)
 	b := l.java("kafka.Kafka", broker).logs("[KafkaServer id=1] started")
+	b.process.Await("its controller's first UpdateMetadata", func() bool { return hasMetadata(t.Context(), plain) })
 
 	t.Log("K-046, K-047: the broker's answers stand in for its file")
 	l.must(os.Remove(filepath.Join(l.dir, broker)))
@@ -266,11 +269,21 @@ func TestCheckRealOutage(t *testing.T) {
 	meta, err := os.ReadFile(filepath.Join(l.dir, "b", "meta.properties"))
 	l.must(err)
 	_, id, _ := strings.Cut(string(meta), "cluster.id=")
+	// Another broker is the controller, or this one could send itself metadata before KRaft takes over.
+	elsewhere := zkpaths.EncodeController(zkpaths.ControllerNode{Version: 1, Broker: 2})
+	out, err := exec.CommandContext(t.Context(), binary, "zk", "create", "-y", "--force", "--zookeeper", l.zk, zkpaths.Controller, string(elsewhere)).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
 	c := l.startKRaft(controller, strings.Fields(id)[0])
 	l.java("kafka.Kafka", l.file("b", krafttest.BrokerFile, settings...))
 	c.logs("to KRAFT_CONTROLLER_TO_BROKER_COMM state").logs("KafkaServer")
 	r := l.check("--probe", "--timeout=30s")
-	if text := fmt.Sprint(r.Findings); r.Phase != phase.DualWrite || !strings.Contains(text, "unable to reach the brokers") || strings.Contains(c.process.Output(), "to DUAL_WRITE") {
+	if text := fmt.Sprint(r.Findings); r.Phase != phase.DualWrite || !strings.Contains(text, "unable to reach the brokers") {
 		t.Errorf("%s: %s", r.Phase, text)
+	}
+	// The controller's log is no proof: it reaches DUAL_WRITE if the broker was still fenced at the end of the copy.
+	if hasMetadata(t.Context(), plain) {
+		t.Error("the broker has metadata, so there is no outage")
 	}
 }
