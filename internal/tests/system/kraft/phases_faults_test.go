@@ -1,6 +1,8 @@
 package kraft
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -131,7 +133,10 @@ func TestSecondAttempt(t *testing.T) {
 	s.step("an ACL and its notification", s.createACL)
 	s.kc.Kill()
 	s.step("M-024", func() {
-		ours := s.candidate(s.zk)
+		// The cluster has an ACL by now, so a controller without an authorizer would stay on standby.
+		config := filepath.Join(t.TempDir(), "controller.properties")
+		s.check(os.WriteFile(config, []byte("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\n"), 0o600))
+		ours := s.candidate(s.zk, "--config", config)
 		s.expectTool("zk delete /controller --force", 0, "phase silent")
 		s.awaitOutput(ours, "phase=rolled-back")
 		s.equal("the controller", s.cluster().Controller.Payload.Broker, candidateID)

@@ -32,10 +32,10 @@ const (
 )
 
 // candidate starts our controller.
-func (s *stage) candidate(zk string) *testenv.Process {
-	// The trees are made up, so the guard would take every replica for lost.
+func (s *stage) candidate(zk string, flags ...string) *testenv.Process {
+	// The znodes are made up, so the guard against lost disks would take every replica for lost.
 	const command = "run --broker-id %d --inter-broker-protocol-version 3.9 --listener PLAINTEXT://127.0.0.1:%d --guard-lost-disks=false"
-	return s.spawn(zk, fmt.Sprintf(command, candidateID, testenv.FreePort(s.whole)))
+	return s.spawn(zk, fmt.Sprintf(command, candidateID, testenv.FreePort(s.whole))+" "+strings.Join(flags, " "))
 }
 
 // Our controller hands emulated brokers over to a real KRaft controller and takes them back.
