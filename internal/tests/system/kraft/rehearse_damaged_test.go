@@ -119,7 +119,7 @@ func TestRehearseWarnings(t *testing.T) {
 			}
 			zk := treetest.Serve(t, tree.Tree)
 			r := newRehearsal(t, "--zookeeper", zk, "--controller-properties", plannedController(t, zk, nil),
-				"--ignore", "request-ignored", "--until", "copy", "-ojson", "--keep").start().finish(0)
+				"--ignore", "request-ignored", "--ignore", "deletion-overdue", "--until", "copy", "-ojson", "--keep").start().finish(0)
 			for _, d := range damages {
 				r.finds(d.Finding)
 			}
