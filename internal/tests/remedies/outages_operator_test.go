@@ -257,7 +257,11 @@ func (o *onCall) actManually(k course, a report.Action, failed ids) {
 		}
 	case report.RemoveFolders:
 		for _, id := range known {
-			o.takeOutFolders(cmp.Or(o.successor(id), id), a.Partitions)
+			machine := cmp.Or(o.successor(id), id)
+			if machine != id && o.runs(machine) {
+				continue // the step is for the old broker's next start, and these folders may be the new replicas
+			}
+			o.takeOutFolders(machine, a.Partitions)
 		}
 	default:
 		o.fail(unknownAdvice, "how to %s without a command: %s", a.Kind, k.words)
