@@ -276,14 +276,14 @@ func TestCheckRealOutage(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	c := l.startKRaft(controller, strings.Fields(id)[0])
-	l.java("kafka.Kafka", l.file("b", krafttest.BrokerFile, settings...))
+	b = l.java("kafka.Kafka", l.file("b", krafttest.BrokerFile, settings...))
 	c.logs("to KRAFT_CONTROLLER_TO_BROKER_COMM state").logs("KafkaServer")
 	r := l.check("--probe", "--timeout=30s")
 	if text := fmt.Sprint(r.Findings); r.Phase != phase.DualWrite || !strings.Contains(text, "unable to reach the brokers") {
 		t.Errorf("%s: %s", r.Phase, text)
 	}
 	// The controller's log is no proof: it reaches DUAL_WRITE if the broker was still fenced at the end of the copy.
-	if hasMetadata(t.Context(), plain) {
-		t.Error("the broker has metadata, so there is no outage")
+	if b.process.Ended() || hasMetadata(t.Context(), plain) {
+		t.Error("the broker must run without metadata")
 	}
 }
