@@ -257,11 +257,10 @@ func (o *onCall) actManually(k course, a report.Action, failed ids) {
 		}
 	case report.RemoveFolders:
 		for _, id := range known {
-			machine := cmp.Or(o.successor(id), id)
-			if machine != id && o.runs(machine) {
-				continue // the step is for the old broker's next start, and these folders may be the new replicas
+			// The step is for the old broker's next start. A running successor's folders may be the new replicas.
+			if o.successor(id) == 0 {
+				o.takeOutFolders(id, a.Partitions)
 			}
-			o.takeOutFolders(machine, a.Partitions)
 		}
 	default:
 		o.fail(unknownAdvice, "how to %s without a command: %s", a.Kind, k.words)
