@@ -161,12 +161,19 @@ func (c *cluster) survive(l loss) {
 			c.Fatalf("%s lacks the topic %s", m, late)
 		}
 	}
-	o.pastePrinted(folderCommands, out) // broker 1 may have missed a compaction
+	// Broker 1 may have missed a compaction of prices. No other replica may be left out.
+	for topic, ids := range map[string][]int{"orders": {1, 2, 3}, "payments": {1, 2, 3}, late: {1, 2, 3}, "prices": {2, 3}} {
+		if !c.isOn(topic, ids...) {
+			c.Fatalf("%s has the replicas %v, want at least %v", topic, c.assignment(topic), ids)
+		}
+	}
+	o.pastePrinted(folderCommands, out)
 	c.startInOrder(l.starts)
 	if out := o.paste("zkcontroller wait", "30m", testenv.Patience.String()); !strings.Contains(out, "0 errors, 0 warnings") {
 		c.Fatal("doctor must find nothing")
 	}
 	o.pastePrinted(reassignCommand, out)
+	testenv.Eventually(c.T, "prices has all its replicas again", func() bool { return c.isOn("prices", 1, 2, 3) })
 
 	if live {
 		c.checkACL(eveMayNotRead())
@@ -188,6 +195,19 @@ func (c *cluster) survive(l loss) {
 	o.paste("topics alter")
 	c.checkSetting("prices", "cleanup.policy", "compact")
 	c.readAll()
+}
+
+// isOn reports whether each of these brokers has a replica of every partition of a topic.
+func (c *cluster) isOn(topic string, ids ...int) bool {
+	assignment := c.assignment(topic)
+	for partition := range int32(partitions) {
+		for _, id := range ids {
+			if !slices.Contains(assignment[partition], id) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // lose empties ZooKeeper under the running brokers, and then kills them.
