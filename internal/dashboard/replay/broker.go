@@ -16,7 +16,7 @@ type broker struct {
 	unregistered bool
 	lived        bool      // a registration or a fault has shown that the id is no typo
 	joined       time.Time // when the controller last found a new registration
-	started      time.Time // when a fault began its present process, until a registration or its end is seen
+	started      time.Time // when a fault began its present process; endProcess clears it
 	process      process
 	paused       string // the words of the fault that keeps it from fetching the followed partition
 
