@@ -12,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	registrations "github.com/zkcontroller/zkcontroller/internal/rules/registration"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/security/sasl"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -51,12 +52,16 @@ func (f *Preflight) read(ctx context.Context) error {
 		nodes, err = session.Read(ctx, roleReads)
 		return err
 	})
-	reader := &registrationReader{Reader: session}
+	reader := &registrationReader{Reader: session, nodes: map[string]zkpaths.Node{}}
 	registered, _, err := adminzk.Registrations(ctx, reader) // the controller reports unreadable ones
 	if err := cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
 	holder, epoch, topics, acls, feature, id := nodes[0], nodes[1], nodes[2], nodes[3], nodes[4], nodes[5]
+	brokers, err := reader.classify(ctx, registered, id)
+	if err != nil {
+		return err
+	}
 
 	old := f.znodes
 	z := roleZnodes{session: session, at: time.Now(), holder: role.Other, election: epoch.Stat.Mzxid, since: old.since,
@@ -74,16 +79,28 @@ func (f *Preflight) read(ctx context.Context) error {
 		z.modern = features.Version >= 2 && features.Status == zkpaths.FeaturesEnabled
 	}
 	f.znodes = z
-	f.o.Brokers.update(slicesx.Map(registered, func(r zkpaths.Registration) registration {
-		return registration{r, slices.Contains(reader.persistent, zkpaths.BrokerPath(r.ID))}
-	}))
+	f.follow(brokers)
 	return nil
 }
 
-// registrationReader watches the directory that is listed through it, and notes which znodes are persistent.
+// follow sets the brokers to ask. An inquiry keeps the registration with which it began. So it first ends those whose
+// byHand has changed, as when /cluster/id has appeared.
+func (f *Preflight) follow(brokers []registration) {
+	q := f.o.Brokers
+	unchanged := slicesx.Filter(brokers, func(r registration) bool {
+		i := q.inquiryOf(r.Broker)
+		return i == nil || q.snapshot(i).byHand == r.byHand
+	})
+	if len(unchanged) < len(brokers) {
+		q.update(unchanged)
+	}
+	q.update(brokers)
+}
+
+// registrationReader watches the directory that is listed through it, and keeps the znodes that it has read.
 type registrationReader struct {
 	adminzk.Reader
-	persistent []string
+	nodes map[string]zkpaths.Node
 }
 
 // Read implements adminzk.Reader.
@@ -93,11 +110,27 @@ func (r *registrationReader) Read(ctx context.Context, reads []zkpaths.Read) ([]
 	}
 	nodes, err := r.Reader.Read(ctx, reads)
 	for i, n := range nodes {
-		if n.Stat.EphemeralOwner == 0 {
-			r.persistent = append(r.persistent, reads[i].Path)
-		}
+		r.nodes[reads[i].Path] = n
 	}
 	return nodes, err
+}
+
+// classify finds out which of the registrations that r has read were written by hand. clusterID was read at the same
+// time. If it was missing, a broker may have created it and registered in between, so classify reads it again.
+func (r *registrationReader) classify(ctx context.Context, registered []zkpaths.Registration, clusterID zkpaths.Node) ([]registration, error) {
+	nodes := slicesx.Map(registered, func(b zkpaths.Registration) zkpaths.Node { return r.nodes[zkpaths.BrokerPath(b.ID)] })
+	if clusterID.Code == zkpaths.NoNode && slices.ContainsFunc(nodes, registrations.NeedsClusterID) {
+		again, err := r.Reader.Read(ctx, []zkpaths.Read{{Op: zkpaths.Exists, Path: zkpaths.ClusterID}})
+		if err != nil {
+			return nil, err
+		}
+		clusterID = again[0]
+	}
+	brokers := make([]registration, len(registered))
+	for i, b := range registered {
+		brokers[i] = registration{b, registrations.ByHand(nodes[i], clusterID)}
+	}
+	return brokers, nil
 }
 
 // situation puts together what the rule needs, and notes what must outlast the present brokers.

@@ -1,5 +1,5 @@
-// Package registration interprets the znodes below /brokers/ids: whether one belongs to a dedicated controller, uses
-// another vendor's names, or lacks a feature that the cluster has finalized.
+// Package registration interprets the znodes below /brokers/ids: whether one belongs to a dedicated controller, was
+// written by hand, uses another vendor's names, or lacks a feature that the cluster has finalized.
 package registration
 
 import (

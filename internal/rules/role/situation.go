@@ -66,7 +66,7 @@ type Broker struct {
 	Listeners []string
 	Protocols map[string]kafka.SecurityProtocol // by the listener's name in upper case
 	Version   int                               // of the registration's payload
-	ByHand    bool                              // the znode is persistent, so no process stands behind it
+	ByHand    bool                              // no process stands behind it; see registration.ByHand
 
 	Contact Contact
 	Err     error         // of the last attempt

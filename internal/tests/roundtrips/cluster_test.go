@@ -38,8 +38,7 @@ func (r *rig) populate(topics int) {
 	}
 	writes = append(writes, create(zkpaths.ControllerEpoch, zkpaths.EncodeEpoch(1)),
 		create(zkpaths.Feature, zkpaths.EncodeFeatures(zkpaths.Features{Status: zkpaths.FeaturesEnabled})),
-		create(zkpaths.Cluster, nil), create(zkpaths.ClusterID, zkpaths.EncodeClusterID("cluster")),
-		register(1), register(2), register(victim), register(spare))
+		create(zkpaths.Cluster, nil), create(zkpaths.ClusterID, zkpaths.EncodeClusterID("cluster")))
 	each := r.size / topics
 	for t := range topics {
 		name := topicName(t)
@@ -53,6 +52,17 @@ func (r *rig) populate(topics int) {
 		}
 	}
 	r.write(writes...)
+	for _, id := range (ids{1, 2, victim, spare}) {
+		r.registerAsKafka(id)
+	}
+}
+
+// registerAsKafka also sets the znode in the transaction that creates it, as brokers do from Kafka 2.2 on.
+func (r *rig) registerAsKafka(id kafka.BrokerID) {
+	w := register(id)
+	if _, err := r.outside.Transact(r.Context(), []zkpaths.Write{w, set(w.Path, w.Data)}); err != nil {
+		r.Fatal(err)
+	}
 }
 
 // running gives the rig an active controller and a few large topics.
