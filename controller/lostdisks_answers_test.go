@@ -118,7 +118,7 @@ func TestPartitionStaysOfflineIfAnotherReplicaHasRecords(t *testing.T) {
 	s.disks.hasRecords[3] = true
 	s.emptyLastMember(2, 3)
 	s.describeDisksLate(2, 3)
-	s.wantState("after all answers", gone0, noLeader, 1)
+	s.wantState("after all answers", gone0, noLeader)
 	if !s.logged("partitions stay offline") {
 		t.Error("the wait is not reported")
 	}

@@ -70,14 +70,14 @@ func TestElectionsThatTheGuardPreventsHideNoError(t *testing.T) {
 	}
 }
 
-func TestWarningOfASilentRegistrationNamesTheWaysOut(t *testing.T) {
+func TestWarningOfASilentRegistrationLeavesTheGuardOn(t *testing.T) {
 	s := newScripted(t)
 	s.disks.slow[2] = true
 	s.startInTurn(2)
 	s.Advance(disksPatience)
 	s.must(s.Stabilize())
 	remedy := s.remedyOf("does not list its replicas")
-	if !strings.Contains(remedy, "persistent znode") || !strings.Contains(remedy, "--guard-lost-disks=false") {
+	if !strings.Contains(remedy, "persistent znode") || strings.Contains(remedy, "--guard-lost-disks") {
 		t.Errorf("the remedy is %q", remedy)
 	}
 }

@@ -23,6 +23,7 @@ type scriptedDisks struct {
 	lostGone   map[kafka.BrokerID]bool // has no folder for gone-0
 	hasRecords map[kafka.BrokerID]bool
 	slow       map[kafka.BrokerID]bool // does not answer while the controller waits
+	failedDirs map[kafka.BrokerID][]string
 	refusal    string
 
 	questions map[kafka.BrokerID]diskcheck.DiskQuestion
@@ -62,7 +63,7 @@ func (d *scriptedDisks) answer(id kafka.BrokerID) {
 	if question == diskcheck.WhichLackRecords {
 		lacks = !d.hasRecords[id]
 	}
-	answer := diskcheck.DiskAnswer{Broker: id, Refusal: d.refusal}
+	answer := diskcheck.DiskAnswer{Broker: id, FailedDirs: d.failedDirs[id], Refusal: d.refusal}
 	if lacks {
 		answer.Lacking = []kafka.TopicPartition{gone0}
 	}
@@ -101,6 +102,7 @@ func newScripted(t *testing.T) *scripted {
 		lostGone:   map[kafka.BrokerID]bool{},
 		hasRecords: map[kafka.BrokerID]bool{},
 		slow:       map[kafka.BrokerID]bool{},
+		failedDirs: map[kafka.BrokerID][]string{},
 		questions:  map[kafka.BrokerID]diskcheck.DiskQuestion{},
 		answers:    map[kafka.BrokerID]diskcheck.DiskAnswer{},
 		onAwait:    func() {},

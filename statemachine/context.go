@@ -66,6 +66,7 @@ type Partition struct {
 	// leader in the state znode, so the next offline election prefers it.
 	lastLeader    kafka.BrokerID
 	hasLastLeader bool
+	lastISR       []kafka.BrokerID // see emptyisr.go
 }
 
 type replicaEntry struct {
@@ -310,7 +311,7 @@ func (c *Context) RemoveTopic(name string) {
 	kept := t.parts[:0:0]
 	for _, p := range t.parts {
 		p.Assigned, p.Assignment = false, kafka.ReplicaAssignment{}
-		p.HasLeadership, p.Leadership = false, kafka.Leadership{}
+		p.ClearLeadership()
 		delete(c.moving, p.TopicPartition)
 		if p.State != NonExistentPartition || len(p.replicas) > 0 {
 			kept = append(kept, p)
@@ -390,11 +391,17 @@ func (p *Partition) SetLeadership(l kafka.Leadership) {
 	if p.HasLeadership && p.Leader != kafka.NoLeader && l.Leader == kafka.NoLeader {
 		p.lastLeader, p.hasLastLeader = p.Leader, len(l.ISR) > 1 && slices.Contains(l.ISR, p.Leader)
 	}
+	if l.Leader != kafka.NoLeader {
+		p.lastISR = nil
+	}
 	p.Leadership, p.HasLeadership = l, true
 }
 
 // ClearLeadership drops the cached leadership.
-func (p *Partition) ClearLeadership() { p.Leadership, p.HasLeadership = kafka.Leadership{}, false }
+func (p *Partition) ClearLeadership() {
+	p.Leadership, p.HasLeadership = kafka.Leadership{}, false
+	p.lastISR = nil
+}
 
 // Replica returns a replica's state; one never seen is NonExistentReplica.
 func (p *Partition) Replica(id kafka.BrokerID) ReplicaState {

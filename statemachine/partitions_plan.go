@@ -181,7 +181,7 @@ func (c *Context) planElection(plan *PartitionPlan, change PartitionChange, zk Z
 	e, ok := c.Elect(p, zk.Leadership, s, allowed)
 	if !ok {
 		err := fmt.Errorf("%w: no replica of %v can be elected (%s election, ISR %v)", ErrStateChange, p.Assignment.Replicas, s, zk.ISR)
-		plan.fail(p, change.To, c.blameMarks(err, p, s.candidates(p), zk.ISR))
+		plan.fail(p, change.To, c.blameMarks(err, p, s.candidates(p), p.InSync(zk.ISR)))
 		return
 	}
 	e.Leadership.ISR = p.withoutStale(e.Leadership)

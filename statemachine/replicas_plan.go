@@ -102,9 +102,12 @@ func (c *Context) planRemoval(plan *isrPlan, rs []Replica, zk ZKState, outage bo
 		changesState := !stays || now.Leader == r.Broker
 		if slices.Contains(now.ISR, r.Broker) && changesState {
 			next := c.withoutMember(now, r.Broker)
-			if stays {
+			switch {
+			case stays:
 				next.ISR = now.ISR
-			} else if p.lastAssignedMember(now.ISR, r.Broker) { // it stays too, since no other member could ever be elected
+			case r.leavesISREmpty(now.ISR):
+				next.ISR = []kafka.BrokerID{}
+			case p.lastAssignedMember(now.ISR, r.Broker): // it stays too, since no other member could ever be elected
 				next.ISR = filter(now.ISR, func(id kafka.BrokerID) bool { return id == r.Broker || id == next.Leader })
 			}
 			step.Write = len(plan.Writes)

@@ -24,16 +24,18 @@ type checker struct {
 	seen   int // number of notes already checked
 	topics map[string]map[int32]kafka.ReplicaAssignment
 	// leaders records the leader of each epoch until the topic is deleted (I-04).
-	leaders  map[kafka.TopicPartition]map[int32]kafka.BrokerID
-	replicas map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory
-	produced map[kafka.TopicPartition]int
-	leaving  []*replicaHistory // taken out of a topic znode in the present event
-	owner    int64             // the session that created /controller
+	leaders     map[kafka.TopicPartition]map[int32]kafka.BrokerID
+	replicas    map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory
+	produced    map[kafka.TopicPartition]int
+	leaving     []*replicaHistory // taken out of a topic znode in the present event
+	lastMembers map[kafka.TopicPartition]lastMember
+	owner       int64 // the session that created /controller
 }
 
 func newChecker(w *World) *checker {
 	return &checker{w: w, replicas: map[kafka.TopicPartition]map[kafka.BrokerID]*replicaHistory{}, produced: map[kafka.TopicPartition]int{},
-		topics: map[string]map[int32]kafka.ReplicaAssignment{}, states: map[kafka.TopicPartition]kafka.Leadership{}, leaders: map[kafka.TopicPartition]map[int32]kafka.BrokerID{}}
+		lastMembers: map[kafka.TopicPartition]lastMember{},
+		topics:      map[string]map[int32]kafka.ReplicaAssignment{}, states: map[kafka.TopicPartition]kafka.Leadership{}, leaders: map[kafka.TopicPartition]map[int32]kafka.BrokerID{}}
 }
 
 func (c *checker) fail(format string, args ...any) {
@@ -131,7 +133,7 @@ func (c *checker) state(session int64, by *Candidate, tp kafka.TopicPartition, o
 		c.fail("I-06: %s: leader %d is not in ISR %v", tp, now.Leader, now.ISR)
 	}
 	if len(now.ISR) == 0 {
-		c.fail("I-07: %s: empty ISR", tp)
+		c.emptiesISR(by, tp, was)
 	}
 	if int64(now.ControllerEpoch) > c.epoch && c.epoch > 0 {
 		c.fail("I-03: %s: controller epoch %d above /controller_epoch %d", tp, now.ControllerEpoch, c.epoch)
@@ -143,6 +145,26 @@ func (c *checker) state(session int64, by *Candidate, tp kafka.TopicPartition, o
 	if now.Leader >= 0 {
 		c.oneLeader(tp, now)
 	}
+}
+
+// emptiesISR checks I-07. Only the guard against lost disks may empty an ISR, and only of a member without a folder.
+func (c *checker) emptiesISR(by *Candidate, tp kafka.TopicPartition, was kafka.Leadership) {
+	if _, emptied := c.lastMembers[tp]; emptied && len(was.ISR) == 0 {
+		return
+	}
+	for _, r := range by.ctrl.State().MissingFolders() {
+		if r.TopicPartition == tp && slices.Equal(was.ISR, []kafka.BrokerID{r.Broker}) {
+			c.lastMembers[tp] = lastMember{r.Broker, by.ctrl.State().Epoch}
+			return
+		}
+	}
+	c.fail("I-07: %s: empty ISR", tp)
+}
+
+// lastMember is a replica that has left an ISR empty. It counts as in sync in the term in which it did.
+type lastMember struct {
+	id              kafka.BrokerID
+	controllerEpoch int32
 }
 
 func (c *checker) follows(by *Candidate, tp kafka.TopicPartition, was, now kafka.Leadership) {
@@ -160,6 +182,9 @@ func (c *checker) follows(by *Candidate, tp kafka.TopicPartition, was, now kafka
 	}
 	if now.ZKVersion != was.ZKVersion+1 {
 		c.fail("I-05: %s: version went from %d to %d", tp, was.ZKVersion, now.ZKVersion)
+	}
+	if last := c.lastMembers[tp]; len(was.ISR) == 0 && last.controllerEpoch == now.ControllerEpoch {
+		was.ISR = []kafka.BrokerID{last.id}
 	}
 	if now.Leader >= 0 && !slices.Contains(was.ISR, now.Leader) && now.LeaderEpoch > was.LeaderEpoch {
 		c.electedUnclean(tp, now.Leader)

@@ -69,10 +69,9 @@ func (w *searchWorld) heal() {
 // remainingTrouble says what is wrong with the partition of a cluster in which everything runs, or returns "".
 func (w *searchWorld) remainingTrouble() string {
 	l, a := w.leadership(), w.assignment()
-	lastInSyncLostDisk := len(l.ISR) == 1 && w.machines[l.ISR[0]].lostDiskAfter != 0 && !w.machines[l.ISR[0]].hasFolder
 	switch {
-	case l.Leader == kafka.NoLeader && lastInSyncLostDisk:
-		return "" // the guard rightly waits for an operator
+	case len(l.ISR) == 0 && slices.ContainsFunc(a.Replicas, w.records.anyOn):
+		return "" // the guard has emptied the ISR, and rightly waits for an operator
 	case l.Leader == kafka.NoLeader || w.ledBy(l.Leader) == nil:
 		return "the partition has no leader"
 	case len(l.ISR) != len(a.Replicas):

@@ -147,8 +147,8 @@ func (g *Guard) WithoutWithheld(rs []statemachine.Replica) []statemachine.Replic
 	})
 }
 
-// ReleaseMissing lets brokers create the folders that can do no harm any more. It follows every event, since many can
-// give a partition a leader.
+// ReleaseMissing lets brokers create the folders that can do no harm any more, and empties the ISRs from which a
+// successor would elect an empty replica. It follows every event, since many can give a partition a leader.
 func (g *Guard) ReleaseMissing(ctx context.Context) error {
 	if !g.Settings.GuardsDisks || g.Witness.HoldsAll() {
 		return nil
@@ -167,6 +167,9 @@ func (g *Guard) ReleaseMissing(ctx context.Context) error {
 		return err
 	}
 	if len(startEmpty) == 0 {
+		if err := g.ReplicaStateMachine.EmptyISRs(ctx, g.LostDisks.LeavingISRs(review)); err != nil {
+			return err
+		}
 		answersExpected := g.Timers.Pending(disksOverdue{})
 		g.LostDisks.ReportWaits(answersExpected)
 		return nil

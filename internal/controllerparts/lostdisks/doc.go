@@ -9,6 +9,11 @@
 //  2. A replica without a folder is offline. The outbox withholds its LeaderAndIsr, so the folder stays missing, and
 //     every later controller with the guard finds the same.
 //  3. The replica is released when another one leads without it, or when all others say that they have no records.
+//  4. If it is the last member of the ISR and another replica may have records, it leaves the ISR, so that a controller
+//     without the guard does not elect it either (statemachine/emptyisr.go).
+//
+// A failed log directory may hold the folder. Kafka then creates no other, and the partition heals with the repair, under
+// any controller. So the last member of an ISR neither starts empty nor leaves the ISR while its broker has one.
 //
 // Only this package marks brokers as unverified and folders as missing in the statemachine.Context.
 package lostdisks

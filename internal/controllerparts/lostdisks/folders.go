@@ -18,11 +18,12 @@ type Inquiry struct {
 	problems *problem.Reporter
 	byHand   func(kafka.BrokerID) bool
 
-	epochs   map[kafka.BrokerID]int64                     // of the registrations that were asked for their folders
-	asked    map[kafka.BrokerID][]*statemachine.Partition // the open questions for records
-	content  map[statemachine.Replica]content             // of the other replicas, while a partition waits
-	outdated map[*statemachine.Partition]bool             // see StateRead
-	reported []string                                     // the keys of the problems of ReportWaits
+	epochs     map[kafka.BrokerID]int64                     // of the registrations that were asked for their folders
+	failedDirs map[kafka.BrokerID][]string                  // as of the answers about folders
+	asked      map[kafka.BrokerID][]*statemachine.Partition // the open questions for records
+	content    map[statemachine.Replica]content             // of the other replicas, while a partition waits
+	outdated   map[*statemachine.Partition]bool             // see StateRead
+	reported   []string                                     // the keys of the problems of ReportWaits
 }
 
 // New returns an Inquiry that has asked nothing. byHand reports whether a registration was written by hand. No process
@@ -30,10 +31,11 @@ type Inquiry struct {
 func New(state *statemachine.Context, damaged *problem.Damage, problems *problem.Reporter, byHand func(kafka.BrokerID) bool) *Inquiry {
 	return &Inquiry{
 		state: state, damage: damaged, problems: problems, byHand: byHand,
-		epochs:   map[kafka.BrokerID]int64{},
-		asked:    map[kafka.BrokerID][]*statemachine.Partition{},
-		content:  map[statemachine.Replica]content{},
-		outdated: map[*statemachine.Partition]bool{},
+		epochs:     map[kafka.BrokerID]int64{},
+		failedDirs: map[kafka.BrokerID][]string{},
+		asked:      map[kafka.BrokerID][]*statemachine.Partition{},
+		content:    map[statemachine.Replica]content{},
+		outdated:   map[*statemachine.Partition]bool{},
 	}
 }
 
@@ -56,6 +58,7 @@ func (q *Inquiry) Registered(brokers []kafka.Broker) (ask []kafka.Broker) {
 // Forget drops what an earlier registration of a broker has said.
 func (q *Inquiry) Forget(id kafka.BrokerID) {
 	delete(q.asked, id)
+	delete(q.failedDirs, id)
 	maps.DeleteFunc(q.content, func(r statemachine.Replica, _ content) bool { return r.Broker == id })
 	for _, r := range q.state.MissingFolders() {
 		if r.Broker == id {
@@ -82,6 +85,7 @@ func (q *Inquiry) FolderQuestion(id kafka.BrokerID) (about []kafka.TopicPartitio
 // SetFolders takes the answer to a FolderQuestion, which verifies the broker.
 func (q *Inquiry) SetFolders(id kafka.BrokerID, about []kafka.TopicPartition, answer diskcheck.DiskAnswer) {
 	q.state.SetUnverified(id, false)
+	q.failedDirs[id] = answer.FailedDirs
 	lacking := q.lacking(answer)
 	for _, p := range lacking {
 		q.state.SetFolderMissing(statemachine.Replica{Partition: p, Broker: id}, true)

@@ -28,9 +28,10 @@ type Review struct {
 	// Reads has the configurations of the topics that may start empty.
 	Reads []zkpaths.Read
 
-	following []statemachine.Replica // out of sync, behind a verified leader
-	lastCopy  []statemachine.Replica // in sync without a leader, and no other replica has records
-	topics    []string               // of Reads
+	following   []statemachine.Replica // out of sync, behind a verified leader
+	lastCopy    []statemachine.Replica // in sync without a leader, and no other replica has records
+	lastMembers []statemachine.Replica // alone in the ISR, without a leader
+	topics      []string               // of Reads
 }
 
 // Review finds the missing folders that can do no harm any more.
@@ -38,7 +39,7 @@ func (q *Inquiry) Review() Review {
 	var review Review
 	var leaderless []statemachine.Replica
 	for _, r := range q.state.MissingFolders() {
-		switch inISR := slices.Contains(r.ISR, r.Broker); {
+		switch inISR := mayBeInSync(r); {
 		case !slices.Contains(r.Assignment.Replicas, r.Broker) || !q.mayBeWritten(r.Partition):
 			q.state.SetFolderMissing(r, false)
 		case q.state.Queued(r.TopicPartition.Topic) || !r.HasLeadership:
@@ -49,12 +50,24 @@ func (q *Inquiry) Review() Review {
 		}
 	}
 	review.Ask = q.askForRecords(leaderless)
-	review.lastCopy = slicesx.Filter(leaderless, q.othersAreEmpty)
+	lost := slicesx.Filter(leaderless, func(r statemachine.Replica) bool { return len(q.failedDirs[r.Broker]) == 0 })
+	review.lastCopy = slicesx.Filter(lost, q.othersAreEmpty)
+	review.lastMembers = slicesx.Filter(lost, func(r statemachine.Replica) bool { return slices.Equal(r.ISR, []kafka.BrokerID{r.Broker}) })
 	review.topics = slices.Compact(slicesx.Map(review.lastCopy, func(r statemachine.Replica) string { return r.TopicPartition.Topic }))
 	for _, topic := range review.topics {
 		review.Reads = append(review.Reads, zkpaths.Read{Op: zkpaths.GetData, Path: zkpaths.TopicConfigPath(topic)})
 	}
 	return review
+}
+
+// mayBeInSync reports whether r is in the ISR, or may have been its last member. If an earlier controller has emptied the
+// ISR, that is true of all replicas.
+func mayBeInSync(r statemachine.Replica) bool {
+	return slices.Contains(r.InSync(r.ISR), r.Broker) || lastMemberUnknown(r.Partition)
+}
+
+func lastMemberUnknown(p *statemachine.Partition) bool {
+	return p.Leader == kafka.NoLeader && len(p.InSync(p.ISR)) == 0
 }
 
 // others returns the other replicas of r's partition.
@@ -146,6 +159,12 @@ func (q *Inquiry) Release(review Review, configs []zkpaths.Node) (released, star
 			}
 			continue
 		}
+		if !mayBeInSync(r) {
+			continue // another replica has just been chosen
+		}
+		if lastMemberUnknown(r.Partition) {
+			r.SetLastMember(r.Broker) // no replica has records, so any may lead
+		}
 		startEmpty = append(startEmpty, r)
 	}
 	released = slices.Concat(review.following, startEmpty)
@@ -153,6 +172,16 @@ func (q *Inquiry) Release(review Review, configs []zkpaths.Node) (released, star
 		q.state.SetFolderMissing(r, false)
 	}
 	return released, startEmpty
+}
+
+// LeavingISRs returns the last members that must leave their ISRs, because another replica has said that it may have
+// records. It follows Release. Without such an answer they stay, or brokers that keep their records in memory could not
+// return one by one.
+func (q *Inquiry) LeavingISRs(review Review) []statemachine.Replica {
+	mayHave := func(o statemachine.Replica) bool { return q.content[o] == mayHaveRecords }
+	return slicesx.Filter(review.lastMembers, func(r statemachine.Replica) bool {
+		return slices.ContainsFunc(others(r), mayHave) && !q.damage.StateUnusable(r.TopicPartition)
+	})
 }
 
 // mayBeTiered reports whether a topic's configuration turns tiered storage on, or cannot be read.

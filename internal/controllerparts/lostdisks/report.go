@@ -46,17 +46,22 @@ func (q *Inquiry) reportMissing(id kafka.BrokerID, lacking []*statemachine.Parti
 	if len(tps) == 0 {
 		return
 	}
+	cause := "it has lost a disk, or was away when they were created"
+	if dirs := q.failedDirs[id]; len(dirs) > 0 {
+		cause = diskcheck.Failed(dirs)
+	}
 	q.problems.Report(problem.Warning("a broker lacks replicas; they are offline until another replica leads", logrus.Fields{"broker": id}), problem.Problem{
 		Subject: humanize.Broker(id), Outcome: problem.Waits, Brokers: []kafka.BrokerID{id},
-		Reason: fmt.Sprintf("it has no folder for %d of its %s (%s): it has lost a disk, or was away when they were created",
-			len(tps), humanize.Counted(assigned, "replica"), humanize.List(tps))})
+		Reason: fmt.Sprintf("it has no folder for %d of its %s (%s): %s",
+			len(tps), humanize.Counted(assigned, "replica"), humanize.List(tps), cause)})
 }
 
 // ReportEmptyStart names the partitions that are given to an empty replica.
 func (q *Inquiry) ReportEmptyStart(rs []statemachine.Replica) {
 	ids := slicesx.Distinct(slicesx.Map(rs, func(r statemachine.Replica) kafka.BrokerID { return r.Broker }))
 	tps := slicesx.Map(rs, func(r statemachine.Replica) kafka.TopicPartition { return r.TopicPartition })
-	q.problems.Report(problem.Warning("partitions start empty, since no other replica has records", logrus.Fields{"brokers": ids}), problem.Problem{
+	line := problem.Warning("partitions start empty, since no other replica has records", logrus.Fields{"brokers": ids, "partitions": humanize.List(tps)})
+	q.problems.Report(line, problem.Problem{
 		Subject: "empty start of " + humanize.List(tps), Outcome: problem.Accepted, Brokers: ids,
 		Reason: "the folder is missing on " + humanize.Brokers(ids) + ": no other replica has records"})
 }
@@ -68,7 +73,7 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 		return
 	}
 	var keys []string
-	waits, partitions := map[string]diskcheck.DiskWait{}, map[string][]kafka.TopicPartition{}
+	waits, partitions := map[string]wait{}, map[string][]kafka.TopicPartition{}
 	for _, r := range q.state.MissingFolders() {
 		w, ok := q.diskWait(r, answersExpected)
 		if !ok {
@@ -91,14 +96,23 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 	}
 }
 
-func (q *Inquiry) reportWait(key string, w diskcheck.DiskWait, tps []kafka.TopicPartition) {
-	line := problem.Warning("partitions stay offline, because an empty replica would erase the others",
-		logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)})
+// wait is a DiskWait with what only the log's remedy depends on.
+type wait struct {
+	diskcheck.DiskWait
+	emptyISR bool
+}
+
+func (q *Inquiry) reportWait(key string, w wait, tps []kafka.TopicPartition) {
+	message := "partitions stay offline, because an empty replica would erase the others"
+	if len(w.FailedDirs) > 0 {
+		message = "partitions stay offline, because a log directory has failed"
+	}
+	line := problem.Warning(message, logrus.Fields{"broker": w.Empty, "partitions": humanize.List(tps)})
 	p := problem.Problem{
 		Subject:    "election of " + humanize.List(tps),
 		Outcome:    problem.Waits,
 		Reason:     w.Reason(),
-		Remedy:     w.Remedy(tps) + "; meanwhile keep this controller running. " + giveUp(w),
+		Remedy:     w.Remedy(tps) + w.aboutTheController(),
 		Topic:      tps[0].Topic,
 		Partitions: slicesx.Map(tps, func(tp kafka.TopicPartition) int32 { return tp.Partition }),
 		Brokers:    slices.Concat([]kafka.BrokerID{w.Empty}, w.InSync, w.Have, w.MayHave),
@@ -106,28 +120,34 @@ func (q *Inquiry) reportWait(key string, w diskcheck.DiskWait, tps []kafka.Topic
 	q.problems.ReportWhile(key, line, p, nil)
 }
 
-// guardOff is the flag that turns the guard off.
-const guardOff = "--guard-lost-disks=false"
-
-// giveUp names the way out that needs no folder, and so also works for brokers in memory.
-func giveUp(w diskcheck.DiskWait) string {
-	steps := "If no record is worth keeping, as with brokers in memory, restart this controller with " + guardOff
-	if len(w.InSync) > 0 {
-		steps += ", then run zkcontroller elect unclean --first for these partitions"
+// aboutTheController says whether the partitions depend on this controller. If they wait for a broker that may never
+// return, it adds the way out that needs no folder, and so also works for brokers in memory.
+func (w wait) aboutTheController() (text string) {
+	anyAbsent := len(w.InSync)+len(w.MayHave) > 0
+	if !w.emptyISR && (anyAbsent || len(w.Have) > 0) {
+		text = "; meanwhile keep this controller running"
 	}
-	return steps
+	if len(w.FailedDirs) > 0 || len(w.Have) > 0 || !anyAbsent {
+		return text
+	}
+	text += ". If no record is worth keeping, as with brokers in memory, restart this controller with --guard-lost-disks=false"
+	if w.emptyISR || len(w.InSync) > 0 {
+		text += ", then run zkcontroller elect unclean --first --bootstrap-server HOST:PORT for these partitions"
+	}
+	return text
 }
 
 // diskWait returns what r's partition waits for. It returns false if it has a leader, or an answer is still to be expected.
-func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (diskcheck.DiskWait, bool) {
-	w := diskcheck.DiskWait{Empty: r.Broker}
+func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (wait, bool) {
+	w := wait{DiskWait: diskcheck.DiskWait{Empty: r.Broker}, emptyISR: len(r.ISR) == 0}
 	if !r.HasLeadership || !q.waitsBecauseOf(r) {
 		return w, false
 	}
-	if !slices.Contains(r.ISR, r.Broker) {
+	if !mayBeInSync(r) {
 		w.InSync = slicesx.Filter(r.ISR, func(id kafka.BrokerID) bool { return !q.state.Registered(id) })
 		return w, len(w.InSync) > 0
 	}
+	w.FailedDirs, w.Emptied = q.failedDirs[r.Broker], lastMemberUnknown(r.Partition)
 	for _, o := range others(r) {
 		switch said := q.content[o]; {
 		case said == beingAsked && answersExpected:
@@ -150,7 +170,7 @@ func (q *Inquiry) ReportUnverified() {
 			Reason: "it has not answered DescribeLogDirs",
 			Remedy: "if the broker has just started, wait: it answers only after it has loaded its ACLs. " +
 				"Otherwise check the broker, its disks and its link to this controller. " +
-				"If no broker stands behind the registration, create it as a persistent znode, or give this controller " + guardOff,
+				"If no broker stands behind the registration, create it as a persistent znode",
 		}
 		lasts := func() bool { return q.state.Registered(id) && q.state.Unverified(id) }
 		q.problems.ReportWhile(fmt.Sprint("unverified ", id), line, p, lasts)

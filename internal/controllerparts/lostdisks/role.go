@@ -16,7 +16,8 @@ import (
 
 // The guard ends with the role, so the controller must not give that up while the guard is needed. It is needed for a
 // partition with several replicas if nobody is known to lead it and a registered member of its ISR may be empty. A
-// successor would let that member lead, and the others would truncate their logs to match.
+// successor would let that member lead, and the others would truncate their logs to match. An ISR that the guard has
+// emptied needs it no more.
 
 // StateRead takes the read of a state znode, and remembers a leader that has registered again since that was written.
 // Only a failover finds one: within a term, the end of a registration ends its leaderships.
@@ -65,7 +66,7 @@ func (q *Inquiry) DoubtfulMembers() (members []diskcheck.DoubtfulMember) {
 // WarnOfLeaving names the partitions that a successor without the guard would give to an empty replica.
 func (q *Inquiry) WarnOfLeaving() {
 	inISR := slicesx.Filter(q.state.MissingFolders(), func(r statemachine.Replica) bool {
-		return slices.Contains(r.ISR, r.Broker) && q.waitsBecauseOf(r)
+		return len(r.Assignment.Replicas) > 1 && slices.Contains(r.ISR, r.Broker) && q.waitsBecauseOf(r)
 	})
 	if len(inISR) > 0 {
 		tps := slicesx.Map(inISR, func(r statemachine.Replica) kafka.TopicPartition { return r.TopicPartition })

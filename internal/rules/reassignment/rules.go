@@ -102,8 +102,11 @@ func CheckLive(c *statemachine.Context, current kafka.ReplicaAssignment, target 
 // CheckLeader refuses an assignment that would drop all in-sync replicas, or all live ones. Kafka has no such
 // check (docs/differences.md).
 func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.ReplicaAssignment) error {
-	if !p.HasLeadership || len(p.ISR) == 0 {
+	if !p.HasLeadership {
 		return nil
+	}
+	if len(p.ISR) == 0 {
+		return checkEmptyISR(p, next)
 	}
 	kept := next.Replicas
 	if Complete(next, p.ISR) {
@@ -119,6 +122,16 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 			brokerList(p.ISR), brokerList(kept))
 	}
 	return nil
+}
+
+// checkEmptyISR refuses an assignment that would delete a replica at once, since any of them may have the last copy.
+// No move ends while the ISR is empty.
+func checkEmptyISR(p *statemachine.Partition, next kafka.ReplicaAssignment) error {
+	dropped := kafka.Without(p.Assignment.Replicas, next.Replicas)
+	if len(dropped) == 0 {
+		return nil
+	}
+	return Refuse(kafka.InvalidReplicaAssignment, "the ISR is empty, so the replicas %s that it would delete may have the last copy of the records", brokerList(dropped))
 }
 
 // Complete is Kafka's rule for the end of a move: it reports whether every target replica of a is in the ISR. It is

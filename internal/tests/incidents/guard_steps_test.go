@@ -38,12 +38,14 @@ var guardVerbs = map[string]verb{
 	"idle":        {(*play).idle, 2, false},       // NAME REPLICAS...: create a topic, and neither wait nor write
 	"make-folder": {(*play).makeFolder, 2, false}, // TOPIC ID: create empty folders on a broker that is down
 	"break-dir":   {(*play).breakDir, 1, false},   // ID: make the first log directory of a broker that is down unusable
-	"mend-dir":    {(*play).mendDir, 1, false},    // ID: undo that
+	"mend-dir":    {(*play).mount, 1, false},      // ID: undo that
+	"unmount":     {(*play).unmount, 1, false},    // ID: hide the first log directory of a broker that is down
+	"mount":       {(*play).mount, 1, false},      // ID: undo that, which hides what the broker has written since
 	"await-role":  {(*play).awaitRole, 0, false},
 	"leaders":     {(*play).noteLeaderless, 0, false}, // a check that does not wait
 	"rescue":      {(*play).rescue, 0, false},         // count the erased records, then elect uncleanly where the guard waits
 
-	"expect":           {(*play).expectState, 3, false},    // TOPIC LEADER ISR: -1 is no leader
+	"expect":           {(*play).expectState, 3, false},    // TOPIC LEADER ISR: -1 is no leader, and "none" an empty ISR
 	"expect-role":      {(*play).expectRole, 1, false},     // "run" or "broker": who has it, or soon will
 	"expect-writes":    {(*play).expectWrites, 0, false},   // every partition takes a record with acks=all
 	"expect-no-folder": {(*play).expectNoFolder, 2, false}, // TOPIC ID
@@ -144,16 +146,24 @@ func (p *play) makeFolder(args []string) {
 	}
 }
 
-func (p *play) breakDir(args []string) {
-	dir := p.site.logDir(p.brokers(args[0])[0])
-	p.must(os.Rename(dir, dir+"-broken"))
-	p.must(os.WriteFile(dir, nil, 0o644))
+func (p *play) unmount(args []string) {
+	id := p.brokers(args[0])[0]
+	p.awaitExit(id)
+	dir := p.site.logDir(id)
+	p.must(os.Rename(dir, dir+"-away"))
 }
 
-func (p *play) mendDir(args []string) {
-	dir := p.site.logDir(p.brokers(args[0])[0])
-	p.must(os.Remove(dir))
-	p.must(os.Rename(dir+"-broken", dir))
+func (p *play) mount(args []string) {
+	id := p.brokers(args[0])[0]
+	p.awaitExit(id)
+	dir := p.site.logDir(id)
+	p.must(os.RemoveAll(dir))
+	p.must(os.Rename(dir+"-away", dir))
+}
+
+func (p *play) breakDir(args []string) {
+	p.unmount(args)
+	p.must(os.WriteFile(p.site.logDir(p.brokers(args[0])[0]), nil, 0o644))
 }
 
 func (p *play) awaitRole([]string) {
@@ -219,8 +229,9 @@ func (p *play) rescue([]string) {
 	atRest := func() bool {
 		waiting = nil
 		for tp, state := range p.states() {
+			hasFolder := func(id kafka.BrokerID) bool { return p.hasFolder(replica{tp, id}) }
 			switch assigned := p.assignments(tp.Topic)[tp].Replicas; {
-			case state.Leader == kafka.NoLeader && len(state.ISR) == 1 && !p.hasFolder(replica{tp, state.ISR[0]}):
+			case state.Leader == kafka.NoLeader && len(state.ISR) <= 1 && !slices.ContainsFunc(state.ISR, hasFolder):
 				waiting = append(waiting, tp)
 			case state.Leader == kafka.NoLeader || len(state.ISR) < len(assigned):
 				return false
@@ -247,7 +258,11 @@ func (p *play) rescue([]string) {
 }
 
 func (p *play) expectState(args []string) {
-	leader, isr := kafka.BrokerID(p.number(args[1])), p.brokers(args[2])
+	leader := kafka.BrokerID(p.number(args[1]))
+	var isr []kafka.BrokerID
+	if args[2] != "none" {
+		isr = p.brokers(args[2])
+	}
 	var found kafka.LeaderAndISR
 	if !p.poll(checkLimit, func() bool {
 		states := p.states()

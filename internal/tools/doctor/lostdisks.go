@@ -61,7 +61,7 @@ func findReplicasMissing(c *check) {
 			w := c.diskWait(ps[0], b.ID)
 			d := c.addPartitions(ps, "the controller keeps %s offline, because an empty replica would erase the others: %s", listOf(ps), w.Reason()).example(ps[0])
 			d.remedy("the records are needed", "let a replica with records lead (see offline-partition); "+humanize.Broker(b.ID)+" then copies them").forLater().
-				remedyIf(disksLost("they are not", brokersOf(ps), ps...), "start empty: "+w.StartEmpty(ps[0].id()),
+				remedyIf(disksLost("they are not", brokersOf(ps), ps...), "start empty: "+w.StartEmpty(slicesx.Map(ps, partition.id)),
 					stop(b.ID), startWithoutRecords(b.ID, ps...))
 		}
 	}

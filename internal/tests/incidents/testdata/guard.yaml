@@ -39,16 +39,16 @@
     wipe 1
     start 1 2
     expect-log 1 broker 1 was the last in sync and has no folder for it, and there are records on broker 2
-    expect orders -1 1
+    expect orders -1 none
     expect-records orders 2 51
     crash 1 2
     kill-controller
     start-controller
     await-role
     start 1 2
-    expect-log 1 broker 1 was the last in sync and has no folder for it, and there are records on broker 2
+    expect-log 1 its ISR is empty, broker 1 has no folder for it, and there are records on broker 2
     pause 2
-    expect orders -1 1
+    expect orders -1 none
     expect-no-folder orders 1
     expect-records orders 2 51
     unclean orders
@@ -75,7 +75,7 @@
     await-role
     expect-log 1 there are records on broker 2
     pause 2
-    expect orders -1 1
+    expect orders -1 none
     expect-no-folder orders 1
     expect-records orders 2 51
     unclean orders
@@ -332,7 +332,7 @@
     wipe 1
     start 1 2
     expect-log 1 there are records on broker 2
-    expect orders -1 1
+    expect orders -1 none
     set-topic orders remote.storage.enable=false
     unclean orders
     expect orders 2 1,2
@@ -429,7 +429,7 @@
     start 1
     expect-log 1 there may be records on broker 2
     pause 20
-    expect orders -1 1
+    expect orders -1 none
     kill 2
     mend-dir 2
     start 2
@@ -437,7 +437,200 @@
     unclean orders
     expect-records orders 1 21
 
-# The limit: the broker that is elected controller creates the missing folder, and leads.
+- name: the-empty-isr-outlasts-a-stop-of-run
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    hand-back
+    expect-role broker
+    expect-log 0 leaving the role
+    pause 3
+    expect orders -1 none
+    expect-records orders 2 21
+    kill 1
+    expect-role broker
+    pause 2
+    unclean orders
+    expect orders 2 2
+    start 1
+    expect-records orders 1 21
+
+- name: the-empty-isr-outlasts-a-crash-of-run
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    kill-controller
+    expect-role broker
+    pause 3
+    expect orders -1 none
+    expect-records orders 2 21
+    kill 1
+    expect-role broker
+    pause 2
+    unclean orders
+    expect orders 2 2
+    start 1
+    expect-records orders 1 21
+
+# The empty ISR protects the partition, so nothing speaks against yielding to a broker.
+- name: run-yields-over-a-broken-link-once-the-isr-is-empty
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    cut run 1,2
+    pause 60
+    expect-role broker
+    expect orders -1 none
+    expect-records orders 2 21
+    kill 1
+    expect-role broker
+    pause 2
+    unclean orders
+    expect orders 2 2
+    start 1
+    expect-records orders 1 21
+
+- name: saves-all-when-the-disk-is-mounted-again
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    unmount 1
+    start 2
+    start 1
+    expect orders -1 none
+    expect-log 1 if broker 1 still has its disk, mount it and restart the broker, which loses nothing
+    kill 1
+    mount 1
+    start 1
+    expect orders 1 1,2
+    expect-log 0 unclean=true
+    expect-records orders 2 31
+
+# The new controller does not know which member was the last.
+- name: saves-all-by-an-unclean-election-when-the-disk-returns-to-another-run
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    unmount 1
+    start 1 2
+    expect orders -1 none
+    crash-controller
+    expect-log 1 mount it and restart the broker, then run zkcontroller elect unclean
+    kill 1
+    mount 1
+    start 1
+    pause 3
+    expect orders -1 none
+    unclean orders
+    expect-records orders 2 31
+
+# Nothing is left to save, although the new controller does not know which member was the last.
+- name: an-empty-isr-starts-empty-once-no-replica-has-records
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    kill 2
+    wipe 2
+    crash-controller
+    start 2
+    expect orders 1 1,2
+    expect-log 1 partitions start empty
+
+# Kafka creates no folder while a log directory has failed, so the ISR stays, and the repair heals the partitions.
+- name: saves-all-when-the-failed-directory-is-repaired
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  secondDir: true
+  steps: |
+    topic orders 1,2
+    topic other 1,2
+    topic alone 1
+    write 20
+    kill 2
+    expect orders 1 1
+    write 10
+    kill 1
+    break-dir 1
+    start 2
+    start 1
+    expect-log 2 partitions stay offline, because a log directory has failed
+    expect-log 0 partitions start empty
+    expect-log 0 would erase the others
+    expect orders -1 1
+    hand-back
+    expect-role broker
+    pause 3
+    kill 1
+    mend-dir 1
+    start 1
+    expect orders 1 1,2
+    expect-records orders 2 31
+    expect-records alone 1 31
+
+# The limit: while the intact replica is down, the ISR stays. The broker that is elected controller creates the missing
+# folder, and leads.
 - name: the-guard-ends-with-the-role
   virtual: true
   kafka: 3.9.1
@@ -450,9 +643,11 @@
     expect orders 1 1
     kill 1
     wipe 1
-    start 1 2
-    expect-log 1 there are records on broker 2
+    start 1
+    expect-log 1 there may be records on broker 2
     hand-back
+    expect orders 1 1
+    start 2
     expect orders 1 1,2
     expect-records orders 2 0
 
@@ -469,13 +664,13 @@
     expect orders 1 1
     kill 1
     wipe 1
-    start 1 2
-    expect-log 1 there are records on broker 2
-    cut run 1,2
+    start 1
+    expect-log 1 there may be records on broker 2
+    cut run 1
     pause 60
-    expect-records orders 2 21
     expect-log 1 a successor would elect an empty replica of orders-0
-    mend run 1,2
+    mend run 1
+    start 2
     pause 10
     unclean orders
     expect-records orders 1 21
@@ -541,7 +736,7 @@
     start 3
     start 2
     start 1
-    expect-log 1 elect unclean --partition orders-0; if broker 1 alone had some records, those are lost
+    expect-log 1 elect unclean --partition orders-0 --bootstrap-server HOST:PORT; if broker 1 alone had some records, those are lost
     kill 2
     pause 2
     unclean orders
@@ -564,7 +759,7 @@
     wipe 1
     start 2
     start 1
-    expect-log 1 to let a replica with records lead, bring broker 3 back, then run
+    expect-log 1 if the disk is lost, bring broker 3 back, then run
     start 3
     expect-log 1 there are records on brokers 2 and 3
     kill 2

@@ -1,0 +1,39 @@
+package statemachine
+
+import (
+	"context"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// The marks of folders.go end with the controller's term, and Kafka's controller elects the last member of an ISR even
+// if it has lost its disk. So the guard against lost disks takes that member out, and every controller then leaves the
+// partition offline until an unclean election.
+//
+// The disk may only be unmounted, so the controller that has emptied an ISR still counts its last member as in sync.
+// That must not outlast the term: a controller without the guard lets the broker create an empty folder.
+
+// InSync returns the replicas that may be elected cleanly, given an ISR of the partition.
+func (p *Partition) InSync(isr []kafka.BrokerID) []kafka.BrokerID {
+	if len(isr) == 0 {
+		return p.lastISR
+	}
+	return isr
+}
+
+// SetLastMember makes a replica count as in sync while the ISR is empty, until the partition has a leader.
+func (p *Partition) SetLastMember(id kafka.BrokerID) { p.lastISR = []kafka.BrokerID{id} }
+
+// leavesISREmpty reports whether r, a member of isr, is the last one, and is to leave all the same.
+func (r Replica) leavesISREmpty(isr []kafka.BrokerID) bool {
+	return len(isr) == 1 && slices.Contains(r.lastISR, r.Broker)
+}
+
+// EmptyISRs takes offline replicas out of the ISRs whose last members they are.
+func (sm *ReplicaStateMachine) EmptyISRs(ctx context.Context, rs []Replica) error {
+	for _, r := range rs {
+		r.SetLastMember(r.Broker) // before the write, whose answer may be lost
+	}
+	return sm.HandleLegalStateChanges(ctx, rs, OfflineReplica)
+}
