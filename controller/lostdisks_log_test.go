@@ -8,8 +8,11 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // failedTopics returns the topics of the failed state changes that were logged at a level.
@@ -92,5 +95,64 @@ func TestWarningOfAnAbsentISRNamesBothStepsOut(t *testing.T) {
 	s.startInTurn(1)
 	if remedy := s.remedyOf("partitions stay offline"); !strings.Contains(remedy, "--guard-lost-disks=false, then run zkcontroller elect unclean --first") {
 		t.Errorf("the remedy is %q", remedy)
+	}
+}
+
+// lineWith returns the first line with a field that has the text.
+func (s simulated) lineWith(field, text string) (sim.Logged, bool) {
+	for _, note := range s.Notes {
+		if line, ok := note.(sim.Logged); ok && strings.Contains(fmt.Sprint(line.Fields[field]), text) {
+			return line, true
+		}
+	}
+	return sim.Logged{}, false
+}
+
+func TestDeletionDoesNotBlameABrokerThatHasYetToListItsFolders(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(3)
+	s.create(zkpaths.DeleteTopicPath("gone"), nil)
+	s.must(s.Stabilize())
+	s.disks.slow[3] = true
+	s.startInTurn(3)
+	if line, blamed := s.lineWith("reason", "has not deleted its replicas"); blamed {
+		t.Errorf("the log has %+v", line)
+	}
+	s.describeDisksLate(3)
+	if !s.deleted() {
+		t.Error("the topic is not deleted")
+	}
+}
+
+func TestEmptyStartNamesItsPartitions(t *testing.T) {
+	s := newScripted(t)
+	s.emptyLastMember(2, 3)
+	s.describeDisksLate(2, 3)
+	if line, _ := s.lineWith("partitions", "gone-0"); !strings.HasPrefix(line.Message, "partitions start empty") {
+		t.Errorf("the line that names the partition is %+v", line)
+	}
+}
+
+func TestReassignmentOffALeaderWithoutASessionAdvisesItsRestart(t *testing.T) {
+	s := newScripted(t)
+	s.killInTurn(1)
+	s.reassignGone(2, 3)
+	if remedy := s.remedyOf("may keep a replica"); !strings.Contains(remedy, "restart it now") || !strings.Contains(remedy, "being lost") {
+		t.Errorf("the remedy is %q", remedy)
+	}
+}
+
+// A broker could win the election that follows the deletion of /controller.
+func TestRemediesOfTheGuardedControllerHandTheRoleToAnotherRun(t *testing.T) {
+	for want, s := range map[string]simulated{
+		"only then delete /controller":                 newSimulated(t, controller.Options{}),
+		"only then start another run with --take-over": newGuarded(t).simulated,
+	} {
+		s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.PartitionStatePath(gone0), Data: []byte("{"), Version: zkserver.AnyVersion})
+		s.Kill(1)
+		s.must(s.Stabilize())
+		if _, found := s.lineWith("remedy", want); !found {
+			t.Errorf("no remedy says %q", want)
+		}
 	}
 }

@@ -176,12 +176,20 @@ func (x *Explainer) deletionWait(t *statemachine.Topic) *problem.Problem {
 		return nil
 	}
 	var absent []kafka.BrokerID
+	anyUnverified := false
 	for _, p := range t.Partitions() {
 		for _, id := range p.Assignment.Replicas {
-			if !x.state.Online(p, id) && p.Replica(id) != statemachine.ReplicaDeletionSuccessful {
+			switch {
+			case p.Replica(id) == statemachine.ReplicaDeletionSuccessful:
+			case !x.state.Online(p, id):
 				absent = append(absent, id)
+			case x.state.Unverified(id):
+				anyUnverified = true
 			}
 		}
+	}
+	if len(absent) == 0 && anyUnverified {
+		return nil // the deletion goes on when that broker has listed its folders; the guard reports it if that takes long
 	}
 	p := &problem.Problem{Subject: deletionWait + t.Name, Path: zkpaths.DeleteTopicPath(t.Name), Brokers: slicesx.SortedSet(absent),
 		Reason: "a broker has not deleted its replicas", Remedy: "look for the reason in the brokers' logs, and restart that broker"}

@@ -100,7 +100,11 @@ func (o *Owed) renew(topic string) *note {
 	return n
 }
 
-const brokerWasDown = "the broker has been down"
+// The reasons to keep a replica whose broker has lost its registration.
+const (
+	brokerWasDown = "the broker has been down"
+	brokerIsDown  = "the broker is not registered; if it has never run, it has no replica and there is nothing to do"
+)
 
 // whyKeep returns what speaks against a noted deletion, or "". The remaining replicas had the records when it was
 // noted. They still have them if none of their brokers has been down, and the leader is the same.
@@ -143,7 +147,7 @@ func (o *Owed) MayDelete(r kafka.PartitionReplica, brokerEpoch int64) bool {
 	case o.registeredBy(r.Broker, brokerEpoch):
 		return true
 	case brokerEpoch == 0 && !o.cfg.State.Registered(r.Broker):
-		o.giveUp(r, "the broker is not registered; if it has never run, it has no replica and there is nothing to do")
+		o.giveUp(r, brokerIsDown)
 	default:
 		o.giveUp(r, brokerWasDown)
 	}
@@ -210,9 +214,16 @@ func (o *Owed) giveUp(r kafka.PartitionReplica, why string) {
 	o.Forget(r)
 	fields := problem.Fields(r.TopicPartition)
 	fields["broker"] = r.Broker
+	remedy := strayRemedy
+	if why == brokerWasDown || why == brokerIsDown {
+		// No request demotes such a leader. A LeaderAndIsr would, but on a replaced disk it would create an empty folder,
+		// which breaks a later topic of that name.
+		remedy = fmt.Sprintf("if broker %d was the leader, and has lost its ZooKeeper session without a restart, restart it now: "+
+			"it still acknowledges records with acks=1, and those are being lost; %s", r.Broker, strayRemedy)
+	}
 	o.cfg.Problems.Report(problem.Warning("broker may keep a replica that a reassignment has removed", fields), problem.Problem{
 		Subject: "reassignment of " + r.TopicPartition.String(), Outcome: problem.Accepted,
-		Reason: fmt.Sprintf("broker %d may keep its old replica: %s", r.Broker, why), Remedy: strayRemedy,
+		Reason: fmt.Sprintf("broker %d may keep its old replica: %s", r.Broker, why), Remedy: remedy,
 		Topic: r.Topic, Partitions: []int32{r.Partition}, Brokers: []kafka.BrokerID{r.Broker},
 	})
 }

@@ -1,6 +1,10 @@
 package problem
 
-import "github.com/zkcontroller/zkcontroller/zkpaths"
+import (
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
 
 const (
 	brokerRemedy = "correct it with set, or restart the broker, which counts as absent until then; remove the node if no broker owns it"
@@ -37,4 +41,13 @@ func ownRemedy(bad *zkpaths.PayloadError) string {
 		return stateRemedy
 	}
 	return bad.Remedy
+}
+
+// withoutOpenElection adapts a remedy that needs a new controller to the guard against lost disks. A broker could win the
+// election that follows the deletion of /controller, and a broker has no guard.
+func (r *Reporter) withoutOpenElection(p Problem) Problem {
+	if r.GuardsDisks {
+		p.Remedy = strings.ReplaceAll(p.Remedy, "delete "+zkpaths.Controller, "start another run with --take-over")
+	}
+	return p
 }
