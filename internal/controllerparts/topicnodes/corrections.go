@@ -85,9 +85,9 @@ func (s *Store) KeepTopicID(ctx context.Context, t *statemachine.Topic, node zkp
 	return nil
 }
 
-// UnassignSelf replaces our own id in new topics' assignments by that of a live broker. A visible controller is
+// UnassignSelf replaces our own id in new topics' assignments by that of a broker. A visible controller is
 // assigned replicas of automatically created topics, but never hosts them (spec/control-plane.md §3.5). If no
-// broker is available the id is dropped, unless it is the only replica.
+// broker can take its place, the id is dropped, unless it is the only replica.
 func (s *Store) UnassignSelf(ctx context.Context, topics []*statemachine.Topic) error {
 	if s.Settings.Self == nil || s.State.Registered(s.Settings.ID) {
 		return nil
@@ -95,15 +95,23 @@ func (s *Store) UnassignSelf(ctx context.Context, topics []*statemachine.Topic) 
 	var changed []*statemachine.Topic
 	for _, t := range topics {
 		ours := false
+		var dropped []*statemachine.Partition
 		for _, p := range t.Partitions() {
 			if !p.HasLeadership && slices.Contains(p.Assignment.Replicas, s.Settings.ID) {
+				assigned := len(p.Assignment.Replicas)
 				p.Assignment = s.withoutSelf(p.Assignment)
 				ours = true
+				if len(p.Assignment.Replicas) < assigned {
+					dropped = append(dropped, p)
+				}
 			}
 		}
 		if ours {
 			changed = append(changed, t)
 			s.Repeats.Log(s.Log.WithField("topic", t.Name), logrus.InfoLevel, "moving new replicas off this controller")
+		}
+		if len(dropped) > 0 {
+			s.reportDropped(t, dropped)
 		}
 	}
 	failed, err := s.Write(ctx, changed, InMemory)
@@ -114,19 +122,46 @@ func (s *Store) UnassignSelf(ctx context.Context, topics []*statemachine.Topic) 
 	return err
 }
 
+// BrokerGone notes that a broker's registration has ended.
+func (s *Store) BrokerGone(id kafka.BrokerID) {
+	others := slices.DeleteFunc(s.stopped, func(other kafka.BrokerID) bool { return other == id })
+	s.stopped = slices.Insert(others, 0, id)
+}
+
 func (s *Store) withoutSelf(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
-	live := s.State.LiveBrokers()
 	out := slices.Clone(a.Replicas)
 	i := slices.Index(out, s.Settings.ID)
-	for k := range live {
-		candidate := live[(k+int(uint32(a.Replicas[0])))%len(live)].ID // whatever a tool wrote there
-		if !slices.Contains(out, candidate) {
-			out[i] = candidate
-			return kafka.ReplicaAssignment{Replicas: out}
-		}
-	}
-	if len(out) > 1 {
+	if id, found := s.substitute(a.Replicas); found {
+		out[i] = id
+	} else if len(out) > 1 {
 		out = slices.Delete(out, i, i+1)
 	}
 	return kafka.ReplicaAssignment{Replicas: out}
+}
+
+// substitute returns a broker that is not among the replicas. If all live ones are, our id has made up the number for a
+// topic that Kafka would have refused. A broker that is down then gets the replica, so that the topic has its full
+// replication factor once that broker is back. The last one to stop is the least likely to have left for good.
+func (s *Store) substitute(replicas []kafka.BrokerID) (_ kafka.BrokerID, found bool) {
+	live := s.State.LiveBrokers()
+	for k := range live {
+		candidate := live[(k+int(uint32(replicas[0])))%len(live)].ID // whatever a tool wrote there
+		if !slices.Contains(replicas, candidate) {
+			return candidate, true
+		}
+	}
+	for _, candidate := range slices.Concat(s.State.ShuttingDownIDs(), s.stopped) {
+		if !slices.Contains(replicas, candidate) {
+			return candidate, true
+		}
+	}
+	return 0, false
+}
+
+func (s *Store) reportDropped(t *statemachine.Topic, ps []*statemachine.Partition) {
+	p := problem.OfPartitions("", ps, nil)
+	p.Outcome, p.Path = problem.Accepted, zkpaths.TopicPath(t.Name)
+	p.Reason = "a replica was assigned to this controller, which hosts none, and no other broker can take it"
+	p.Remedy = "start more brokers, and add the missing replica with a reassignment"
+	s.Problems.Report(problem.Warning("a new partition has fewer replicas than it was assigned", logrus.Fields{"topic": t.Name}), *p)
 }

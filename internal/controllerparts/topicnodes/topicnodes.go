@@ -28,6 +28,7 @@ var ErrTopicUnreadable = errors.New("the topic znode is unreadable; repair it fi
 // Store is the part of Kafka's KafkaZkClient that has the assignments and the topic ids.
 type Store struct {
 	Deps
+	stopped []kafka.BrokerID // whose registrations have ended in this term, the latest first; some may be back
 }
 
 // Deps is all that the Store can reach.
