@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -30,6 +31,7 @@ type adoption struct {
 	chosen   controller.Clearance // keeps its values while no broker answers
 	adopted  map[string]string    // what chosen has from the brokers
 	defaults []string             // KEY=VALUE for what it has from neither them nor the user
+	unknown  []string             // see updateUnknown
 
 	heard      bool // a broker has reported its settings, or none will
 	sawProcess bool // a registration was not written by hand
@@ -58,8 +60,9 @@ func (a *adoption) update(brokers []brokerFacts) {
 	a.updateHold(brokers)
 	choose(a, brokers, setting.UncleanKey, &c.UncleanElection, parseSwitch)
 	a.updateFiles(brokers)
-	choose(a, brokers, "default.replication.factor", &c.DefaultReplication, parseWhole)
-	choose(a, brokers, "num.partitions", &c.DefaultPartitions, parseWhole)
+	choose(a, brokers, topicplan.FactorKey, &c.DefaultReplication, parseWhole)
+	choose(a, brokers, topicplan.PartitionsKey, &c.DefaultPartitions, parseWhole)
+	a.updateUnknown(brokers)
 	choose(a, brokers, "auto.leader.rebalance.enable", &c.AutoRebalance, parseSwitch)
 	choose(a, brokers, "leader.imbalance.per.broker.percentage", &c.ImbalancePercent, parseWhole)
 	seconds := int32(min(c.ImbalanceCheck/time.Second, 1<<31-1))
@@ -67,6 +70,24 @@ func (a *adoption) update(brokers []brokerFacts) {
 		c.ImbalanceCheck = time.Duration(seconds) * time.Second
 	}
 	choose(a, brokers, "remote.log.storage.system.enable", &c.TieredStorage, parseSwitch)
+}
+
+// clearance returns the chosen settings, without those that must not be guessed.
+func (a *adoption) clearance() controller.Clearance {
+	c := a.chosen
+	if slices.Contains(a.unknown, topicplan.PartitionsKey) {
+		c.DefaultPartitions = 0
+	}
+	if slices.Contains(a.unknown, topicplan.FactorKey) {
+		c.DefaultReplication = 0
+	}
+	return c
+}
+
+// knows reports whether the user or a broker has given a key's value.
+func (a *adoption) knows(key string) bool {
+	_, given := a.given[key]
+	return given || a.adopted[key] != ""
 }
 
 // updateHold holds deletions until their setting is known. No guess is safe: true deletes topics that the brokers
@@ -78,10 +99,8 @@ func (a *adoption) updateHold(brokers []brokerFacts) {
 	a.heard = a.heard || anyAnswered || allSilent
 	a.sawProcess = a.sawProcess || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return !b.byHand })
 
-	_, given := a.given[deletionKey]
-	known := given || a.adopted[deletionKey] != ""
 	onlyByHand := a.heard && !a.sawProcess
-	hold := !known && !onlyByHand
+	hold := !a.knows(deletionKey) && !onlyByHand
 	a.chosen.HoldDeletions, a.chosen.NoAnswerExpected = hold, hold && a.heard
 }
 
@@ -108,7 +127,8 @@ func choose[T comparable](a *adoption, brokers []brokerFacts, key string, own *T
 	dynamic := k.Is(configkeys.Dynamic) // the files are not the whole truth, so reportUnclean does the talking
 	switch {
 	case from == nil:
-		if !given && a.adopted[key] == "" && key != deletionKey { // see updateHold
+		neverGuessed := key == deletionKey || key == topicplan.PartitionsKey || key == topicplan.FactorKey // see updateHold and updateUnknown
+		if !a.knows(key) && !neverGuessed {
 			a.defaults = append(a.defaults, fmt.Sprintf("%s=%v", key, *own))
 		}
 		return false
@@ -150,7 +170,8 @@ func parseWhole[T int | int16 | int32](s string) (T, error) {
 
 // reportSilence names the defaults in use if no broker has ever answered.
 func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopics bool) {
-	if len(a.adopted) > 0 || len(a.defaults) == 0 || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) {
+	allGiven := len(a.defaults) == 0 && len(a.unknown) == 0
+	if len(a.adopted) > 0 || allGiven || slices.ContainsFunc(brokers, func(b brokerFacts) bool { return b.settings != nil }) {
 		return
 	}
 	defaults := a.describeDefaults()
@@ -176,7 +197,7 @@ func (a *adoption) reportSilence(brokers []brokerFacts, beforeElection, hasTopic
 // an active controller.
 func (a *adoption) describeDefaults() (text string) {
 	others := a.defaults
-	if strings.HasPrefix(others[0], versionKey+"=") { // update chooses it first
+	if len(others) > 0 && strings.HasPrefix(others[0], versionKey+"=") { // update chooses it first
 		text, others = "; using the default "+others[0]+" until the next election", others[1:]
 	}
 	if len(others) > 0 {
@@ -184,6 +205,9 @@ func (a *adoption) describeDefaults() (text string) {
 	}
 	if a.chosen.HoldDeletions {
 		text += "; deletions of topics wait until " + deletionKey + " is known"
+	}
+	if len(a.unknown) > 0 {
+		text += "; new topics are refused if they need " + strings.Join(a.unknown, " or ")
 	}
 	return text
 }

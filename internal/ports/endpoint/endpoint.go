@@ -134,6 +134,9 @@ type Hooks struct {
 	Unreplicated func(topic string)
 	// LoadCheck is called once for each CreateTopics.
 	LoadCheck loadCheck
+	// AwaitDefault is called before a topic is created that needs num.partitions or default.replication.factor. It waits
+	// while the controller has yet to learn that key's value, or until ctx ends.
+	AwaitDefault func(ctx context.Context, key string)
 	// CheckACL is called for each ACL that this node's own authorizer is to create.
 	CheckACL authorizer.Check
 	// BrokersLackTopicIDs reports whether the protocol version in force is too old to send topic ids to the brokers.
@@ -174,7 +177,8 @@ type Endpoint struct {
 	served         []api // by key, ascending
 	server         *wire.Server
 
-	brokersLackTopicIDs func() bool // may be nil
+	brokersLackTopicIDs func() bool                           // may be nil
+	awaitDefault        func(ctx context.Context, key string) // may be nil
 
 	mu       sync.Mutex // guards closed, and handlers against Close
 	closed   bool
@@ -220,7 +224,7 @@ func newEndpoint(o Options) *Endpoint {
 		clients: make(limiter, o.MaxClientEvents), brokers: make(limiter, o.MaxBrokerEvents),
 		authorizer: o.Authorizer, whole: make(limiter, 4), reads: make(limiter, 8)}
 	e.formerMayServe, e.unreplicated, e.loadCheck = hooks.FormerBrokersMayServe, hooks.Unreplicated, hooks.LoadCheck
-	e.brokersLackTopicIDs, e.checkACL = hooks.BrokersLackTopicIDs, hooks.CheckACL
+	e.brokersLackTopicIDs, e.checkACL, e.awaitDefault = hooks.BrokersLackTopicIDs, hooks.CheckACL, hooks.AwaitDefault
 	if e.tiered == nil {
 		e.tiered = func() bool { return o.TieredStorage }
 	}

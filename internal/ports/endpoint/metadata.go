@@ -113,6 +113,7 @@ func (e *Endpoint) createMissing(ctx context.Context, refs []events.TopicRef, to
 	if len(wanted) == 0 {
 		return nil
 	}
+	e.awaitDefaults(ctx, 0, wanted)
 	rows, err := ask(ctx, e, e.clients, func(reply func([]events.NewTopicResult)) events.Event {
 		return events.CreateTopics{Topics: wanted, Reply: reply}
 	})

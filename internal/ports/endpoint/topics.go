@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -27,6 +29,7 @@ func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsReque
 	if err := e.settleRefused(ctx, early, late, func(i int) string { return req.Topics[i].Topic }); err != nil {
 		return nil, err
 	}
+	e.awaitDefaults(ctx, req.TimeoutMillis, acceptedTopics(req, early))
 	if err := e.admitTopics(ctx, req, early); err != nil {
 		return nil, err
 	}
@@ -48,6 +51,39 @@ func (e *Endpoint) createTopics(ctx context.Context, req *kmsg.CreateTopicsReque
 	resp := createTopicsAnswer(req, results)
 	e.addConfigs(ctx, req, results, resp)
 	return resp, nil
+}
+
+// acceptedTopics returns the topics of the rows that are not refused.
+func acceptedTopics(req *kmsg.CreateTopicsRequest, refused map[int]events.RowError) (topics []events.NewTopic) {
+	for i, t := range req.Topics {
+		if _, bad := refused[i]; !bad {
+			topics = append(topics, newTopic(t))
+		}
+	}
+	return topics
+}
+
+// defaultsWait limits awaitDefaults for a request without a timeout.
+const defaultsWait = 5 * time.Second
+
+// awaitDefaults gives the controller time to learn the defaults that the topics need. If it has not by then, it refuses
+// those topics.
+func (e *Endpoint) awaitDefaults(ctx context.Context, timeoutMillis int32, topics []events.NewTopic) {
+	if e.awaitDefault == nil {
+		return
+	}
+	limit := defaultsWait
+	if timeoutMillis > 0 {
+		limit = time.Duration(timeoutMillis) * time.Millisecond
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if slices.ContainsFunc(topics, func(t events.NewTopic) bool { return t.Assignment == nil && t.Partitions == -1 }) {
+		e.awaitDefault(ctx, topicplan.PartitionsKey)
+	}
+	if slices.ContainsFunc(topics, func(t events.NewTopic) bool { return t.Assignment == nil && t.ReplicationFactor == -1 }) {
+		e.awaitDefault(ctx, topicplan.FactorKey)
+	}
 }
 
 // refuseUnloadable adds to late each topic that has no error yet, but whose configuration a broker cannot load.

@@ -19,6 +19,12 @@ import (
 // long before ZooKeeper can refuse it.
 const maxPartitions = 200_000
 
+// The keys of the defaults that apply to a topic whose request has -1.
+const (
+	PartitionsKey = "num.partitions"
+	FactorKey     = "default.replication.factor"
+)
+
 // Planner plans the rows of one request. It remembers the rows it has accepted.
 type Planner struct {
 	Brokers []kafka.Broker  // candidates for automatic placement, sorted by id
@@ -27,8 +33,8 @@ type Planner struct {
 	// It is called only for topics for which MayCollide is true.
 	Seek func(name string) string
 
-	DefaultPartitions  int32
-	DefaultReplication int16
+	DefaultPartitions  int32           // 0 is unknown
+	DefaultReplication int16           // 0 is unknown
 	TieredStorage      bool            // the brokers have it
 	Dedicated          *kafka.BrokerID // the controller, if it is not a broker
 	AllowUnknown       bool            // added partitions may be assigned outside Brokers
@@ -115,6 +121,9 @@ func (p *Planner) findSpelling(prefix, rest string) string {
 }
 
 func (p *Planner) place(partitions int32, factor int16) ([]zkpaths.PartitionAssignment, error) {
+	if err := p.checkDefaults(partitions, factor); err != nil {
+		return nil, err
+	}
 	if partitions == -1 {
 		partitions = p.DefaultPartitions
 	}
@@ -135,6 +144,22 @@ func (p *Planner) place(partitions int32, factor int16) ([]zkpaths.PartitionAssi
 	}
 	rows, err := placement.AutoAssign(Racks(p.Brokers), int(partitions), int(factor), p.Rand(brokers), p.Rand(brokers), 0)
 	return sorted(rows), err
+}
+
+// checkDefaults refuses a topic that needs an unknown default.
+func (p *Planner) checkDefaults(partitions int32, factor int16) error {
+	const refusal = "no broker has reported %s to the controller; give the topic's %s, or set the brokers' %s in the controller's configuration"
+	lacksPartitions := partitions == -1 && p.DefaultPartitions == 0
+	lacksFactor := factor == -1 && p.DefaultReplication == 0
+	switch {
+	case lacksPartitions && lacksFactor:
+		return apierror.New(kafka.InvalidReplicationFactor, refusal, PartitionsKey+" and "+FactorKey, "number of partitions and replication factor", "values")
+	case lacksPartitions:
+		return apierror.New(kafka.InvalidPartitions, refusal, PartitionsKey, "number of partitions", "value")
+	case lacksFactor:
+		return apierror.New(kafka.InvalidReplicationFactor, refusal, FactorKey, "replication factor", "value")
+	}
+	return nil
 }
 
 // checkSize runs before partitions are placed, so that a huge count costs nothing.

@@ -32,7 +32,7 @@ func TestControllerAdoptsTheBrokersSettings(t *testing.T) {
 		"brokers first": func(r runRig) runningController { careful(r); return r.startController(900) },
 		"controller first": func(r runRig) runningController {
 			c := r.startController(900)
-			r.loggedOnce("no broker is registered", "num.partitions=1", "wait until delete.topic.enable is known")
+			r.loggedOnce("no broker is registered", "refused if they need num.partitions", "wait until delete.topic.enable is known")
 			careful(r)
 			return c
 		},
@@ -146,7 +146,7 @@ func TestHungBrokerDelaysOnlyTheFirstCheck(t *testing.T) {
 		if took := time.Since(began); took != inquiryTimeout {
 			t.Errorf("elected after %v", took)
 		}
-		r.loggedOnce("cannot ask any broker", "default.replication.factor=1", "is below 2.7")
+		r.loggedOnce("cannot ask any broker", "auto.leader.rebalance.enable=true", "is below 2.7")
 		r.startController(901)
 		began = time.Now()
 		first.stop()
