@@ -29,12 +29,18 @@ const closeTimeout = time.Second
 
 // Close closes s, which may be nil, without waiting long for ZooKeeper.
 func Close(s *zkstore.Session, log logrus.FieldLogger) {
-	if s == nil {
-		return
+	if s != nil {
+		closeSoon(s.Close, log)
 	}
+}
+
+// CloseReader is Close for a session that only reads.
+func CloseReader(r *zkstore.Reader, log logrus.FieldLogger) { closeSoon(r.Close, log) }
+
+func closeSoon(end func(context.Context) error, log logrus.FieldLogger) {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	if err := s.Close(ctx); err != nil {
+	if err := end(ctx); err != nil {
 		log.WithError(err).Debug("closing the ZooKeeper session")
 	}
 }
