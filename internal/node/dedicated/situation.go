@@ -142,7 +142,8 @@ func (f *Preflight) situation(brokers []brokerFacts) role.Situation {
 			Kerberos: control != nil && control.SASL != nil && control.SASL.Name() == sasl.GSSAPI}}
 	s.Brokers = slicesx.Map(brokers, func(b brokerFacts) role.Broker {
 		return role.Broker{ID: b.ID, Listeners: namesOf(b.Endpoints), Protocols: protocolsOf(b.Endpoints), Version: b.Version,
-			ByHand: b.byHand, Alive: b.alive, Contact: b.contact, Err: b.err, Silent: time.Since(b.since), Settings: b.settings, NoCandidate: b.noCandidate}
+			ByHand: b.byHand, Alive: b.alive, Contact: b.contact, Err: b.err, Silent: time.Since(b.since),
+			Settings: b.settings, Dynamic: b.dynamic, NoCandidate: b.noCandidate}
 	})
 	s.Self.AwaitsWitness = o.Brokers.awaited.Load()
 	s.Self.WrongAddress = f.wrongAddress(brokers)

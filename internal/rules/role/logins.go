@@ -1,6 +1,7 @@
 package role
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,14 +31,24 @@ func clientAuthKeyOf(listener string) string {
 }
 
 // login returns what a listener of b demands. A certificate counts only once b has reported its settings.
+//
+// A dynamic setting takes effect only when the broker opens the listener again. So either it or the file may be in force,
+// and the stricter one counts.
 func (b Broker) login(listener string) (_ Login, exists bool) {
 	protocol, exists := b.Protocols[listener]
-	clientAuth, ownKey := b.Settings[clientAuthKeyOf(listener)]
-	if !ownKey && protocol == kafka.SSL { // Kafka ignores the general key on SASL_SSL listeners
-		clientAuth = b.Settings[clientAuthKey]
+	certificate := needsCertificate(listener, protocol, nil, b.Settings) || needsCertificate(listener, protocol, b.Dynamic, b.Settings)
+	return Login{protocol, certificate}, exists
+}
+
+// needsCertificate reports whether a listener that was opened with these settings requires a client certificate.
+func needsCertificate(listener string, protocol kafka.SecurityProtocol, dynamic, file map[string]string) bool {
+	ownKey := clientAuthKeyOf(listener)
+	clientAuth := cmp.Or(dynamic[ownKey], file[ownKey])
+	if protocol == kafka.SSL { // Kafka ignores the general key on SASL_SSL listeners
+		clientAuth = cmp.Or(clientAuth, dynamic[clientAuthKey], file[clientAuthKey])
 	}
 	hasTLS := protocol == kafka.SSL || protocol == kafka.SASLSSL
-	return Login{protocol, hasTLS && strings.EqualFold(clientAuth, "required")}, exists
+	return hasTLS && strings.EqualFold(clientAuth, "required")
 }
 
 // weakerLogin checks that the candidate's listeners are no way around the brokers' logins. One broker that agrees with

@@ -14,6 +14,15 @@ func (b Broker) serving(p kafka.SecurityProtocol) Broker {
 	return b
 }
 
+// overriding returns b with dynamic settings, given as keys and values in turn.
+func (b Broker) overriding(pairs ...string) Broker {
+	b.Dynamic = map[string]string{}
+	for i := 0; i < len(pairs); i += 2 {
+		b.Dynamic[pairs[i]] = pairs[i+1]
+	}
+	return b
+}
+
 func TestListenersMustDemandTheBrokersLogins(t *testing.T) {
 	type brokers = []Broker
 	type logins = map[string]Login
@@ -21,6 +30,7 @@ func TestListenersMustDemandTheBrokersLogins(t *testing.T) {
 	open, sasl, tls := Login{Protocol: kafka.Plaintext}, Login{Protocol: kafka.SASLPlaintext}, Login{Protocol: kafka.SSL}
 	saslBroker, openBroker := answered().serving(kafka.SASLPlaintext), answered().serving(kafka.Plaintext)
 	mutual := answered(clientAuthKey, "required").serving(kafka.SSL)
+	oneWay := answered(clientAuthKey, "none").serving(kafka.SSL)
 	const refused = "refuse closed login:harm"
 	for _, c := range []struct {
 		name    string
@@ -47,6 +57,15 @@ func TestListenersMustDemandTheBrokersLogins(t *testing.T) {
 		{"the general key with SASL", brokers{answered(clientAuthKey, "required").serving(kafka.SASLSSL)}, logins{"CLIENTS": {Protocol: kafka.SASLSSL}}, nil, "lead"},
 		{"the own key with SASL", brokers{answered(ownKey, "REQUIRED").serving(kafka.SASLSSL)}, logins{"CLIENTS": {Protocol: kafka.SASLSSL}}, nil, refused},
 		{"the own key without TLS", brokers{answered(ownKey, "required").serving(kafka.Plaintext)}, logins{"CLIENTS": open}, nil, "lead"},
+
+		{"a dynamic own key", brokers{oneWay.overriding(ownKey, "required")}, logins{"CLIENTS": tls}, nil, refused},
+		{"a dynamic general key", brokers{oneWay.overriding(clientAuthKey, "required")}, logins{"CLIENTS": tls}, nil, refused},
+		{"a dynamic key on both sides", brokers{oneWay.overriding(ownKey, "required")}, logins{"CLIENTS": {kafka.SSL, true}}, nil, "lead"},
+		{"a dynamic own key wins", brokers{oneWay.overriding(clientAuthKey, "required", ownKey, "none")}, logins{"CLIENTS": tls}, nil, "lead"},
+		{"the file's own key wins", brokers{answered(ownKey, "none").serving(kafka.SSL).overriding(clientAuthKey, "required")}, logins{"CLIENTS": tls}, nil, "lead"},
+		{"the file may still be in force", brokers{mutual.overriding(ownKey, "none")}, logins{"CLIENTS": tls}, nil, refused},
+		{"a dynamic own key with SASL", brokers{answered().serving(kafka.SASLSSL).overriding(ownKey, "required")}, logins{"CLIENTS": {Protocol: kafka.SASLSSL}}, nil, refused},
+		{"a further listener beside a dynamic key", brokers{oneWay.overriding(ownKey, "required")}, logins{"CLIENTS": {kafka.SSL, true}, "PLAINTEXT": open}, nil, refused},
 
 		{"a further open listener", brokers{saslBroker}, logins{"CLIENTS": sasl, "PLAINTEXT": open}, nil, refused},
 		{"a further one with only TLS", brokers{saslBroker}, logins{"CLIENTS": sasl, "SSL": tls}, nil, refused},

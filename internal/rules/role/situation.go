@@ -74,6 +74,7 @@ type Broker struct {
 	Alive   bool          // it has stayed registered, though silent, for longer than the session of a dead broker lasts
 
 	Settings    map[string]string // its last answer, perhaps from before a restart; nil without one
+	Dynamic     map[string]string // the values in that answer that override Settings, which has those of its file
 	NoCandidate bool              // it has said that it does not stand for election
 }
 

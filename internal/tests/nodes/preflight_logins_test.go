@@ -58,6 +58,31 @@ func TestControllerWithoutTheBrokersLoginStaysOnStandby(t *testing.T) {
 	}
 }
 
+func TestControllerSeesADynamicDemandForCertificates(t *testing.T) {
+	for _, key := range []string{"listener.name.internal.ssl.client.auth", "ssl.client.auth"} {
+		t.Run(key, func(t *testing.T) {
+			withRunRig(t, func(r runRig) {
+				keys := map[string]string{"authorizer.class.name": "", "super.users": ""}
+				for _, path := range []string{"/config", "/config/brokers"} {
+					r.write(zkpaths.Create, path, "")
+				}
+				r.write(zkpaths.Create, zkpaths.BrokerConfigPath(1), string(zkpaths.EncodeConfig(map[string]string{key: "required"})))
+				r.broker(1, r.settings("node", keys))
+				r.until("the broker is registered", func() bool { return r.node(zkpaths.BrokerPath(1)).Data != nil })
+				weakKeys := maps.Clone(keys)
+				weakKeys["listener.name.internal.ssl.client.auth"] = "none"
+				weak := r.startController(900, r.secured(weakKeys))
+				time.Sleep(4 * probeInterval)
+				r.loggedOnce("staying on standby", "requires no client certificate")
+				if r.admits(nodenet.Address(weak.Advertised()[1]), &wire.ClientSecurity{TLS: r.ca.Config()}) {
+					t.Fatal("a client without a certificate is served")
+				}
+				r.untilReady(r.startController(901, r.secured(keys)), 1)
+			})
+		})
+	}
+}
+
 func TestControllerRefusesPrefixedACLsBeforeProtocol2(t *testing.T) {
 	for version, want := range map[kafka.ProtocolVersion]kafka.ErrorCode{kafka.V1_1IV0: kafka.UnsupportedVersion, kafka.V2_1IV0: kafka.NoError} {
 		withRunRig(t, func(r runRig) {
