@@ -14,7 +14,7 @@ type verb struct {
 var verbs = map[string]verb{
 	"topic":       {(*play).topic, 2, false},      // NAME REPLICAS... [xN]: a partition for each list, N times over
 	"set-topic":   {(*play).setTopic, 2, false},   // TOPIC KEY=VALUE
-	"set-brokers": {(*play).setBrokers, 1, false}, // KEY=VALUE: a dynamic setting for each single broker
+	"set-brokers": {(*play).setBrokers, 1, false}, // KEY=VALUE [IDS]: a dynamic setting for each single broker
 	"write":       {(*play).write, 1, false},      // N: that many records with acks=all to each partition
 	"traffic":     {(*play).beginTraffic, 0, false},
 	"move":        {(*play).move, 2, false},         // TOPIC REPLICAS: begin to reassign all its partitions

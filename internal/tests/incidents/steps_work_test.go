@@ -61,7 +61,11 @@ func (p *play) setTopic(args []string) {
 }
 
 func (p *play) setBrokers(args []string) {
-	for _, id := range p.script.ids() {
+	ids := p.script.ids()
+	if len(args) > 1 {
+		ids = p.brokers(args[1])
+	}
+	for _, id := range ids {
 		p.set(zkpaths.BrokerConfigPath(id), args[0])
 	}
 }

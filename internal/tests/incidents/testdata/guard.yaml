@@ -522,6 +522,31 @@
     start 1
     expect-records orders 1 21
 
+# As the controller, broker 1 would make an unclean election, and choose itself.
+- name: run-keeps-the-role-despite-the-empty-isr-if-a-broker-allows-unclean-elections
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    set-brokers unclean.leader.election.enable=true 1
+    write 20
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    cut run 1,2
+    pause 60
+    expect-role run
+    expect-log 1 a successor would elect an empty replica of orders-0
+    mend run 1,2
+    pause 10
+    unclean orders
+    expect-records orders 1 21
+
 - name: saves-all-when-the-disk-is-mounted-again
   kafka: 3.9.1
   brokers: 2
