@@ -318,6 +318,28 @@
     start 1 2
     expect orders 2 1,2
 
+# Brokers that keep their records in memory return like this.
+- name: empty-brokers-return-one-by-one-and-run-restarts-in-between
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  onlyRun: true
+  steps: |
+    topic orders 1,2
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    wipe 2
+    start 1
+    expect-log 1 there may be records on broker 2
+    expect orders -1 1
+    crash-controller
+    await-role
+    start 2
+    expect orders 1 1,2
+
 - name: tiered-storage-counts-as-records
   virtual: true
   kafka: 3.9.1
