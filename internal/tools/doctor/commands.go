@@ -140,19 +140,6 @@ func (c *check) deleteAll(paths []string, flags ...string) []action {
 	return slicesx.Map(paths, func(path string) action { return c.command(append([]string{"zk", "delete", path}, flags...)...) })
 }
 
-// hasController reports whether there is a ZooKeeper-mode controller to replace.
-func (f *facts) hasController() bool {
-	return f.cluster.Controller.Status != zkmeta.Missing && !f.kraft()
-}
-
-// newElection returns the action after which a new controller reads everything again.
-func (c *check) newElection() action {
-	if !c.hasController() {
-		return electionByHand()
-	}
-	return c.command("zk", "delete", zkpaths.Controller)
-}
-
 func (c *check) setTopic(t *zkmeta.Topic, payload zkpaths.Topic) action {
 	if !payload.ID.IsZero() {
 		payload.Version = 3 // earlier versions would drop the id

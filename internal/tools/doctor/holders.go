@@ -16,16 +16,18 @@ import (
 // A replica list that was lost or overwritten is written anew from the ISR. If no member of that is live, the last
 // copy may be a replica that was out of sync, and only its broker's disks still show that it was one.
 
-func (f *facts) allDown(isr ids) bool {
-	return len(isr) > 0 && f.hasBrokers && !slices.ContainsFunc(isr, f.eligible.Registered)
+// allDown reports whether a state has no live member of the ISR. It is false for the zero value, which stands for no state.
+func (f *facts) allDown(state kafka.Leadership) bool {
+	exists := len(state.ISR) > 0 || emptiedISR(state)
+	return exists && f.hasBrokers && !slices.ContainsFunc(state.ISR, f.eligible.Registered)
 }
 
 // withPossibleHolders adds the brokers whose folders are unknown to an ISR without a live member. The others show up as strayCopies.
-func (f *facts) withPossibleHolders(isr ids) ids {
-	if !f.allDown(isr) {
-		return isr
+func (f *facts) withPossibleHolders(state kafka.Leadership) ids {
+	if !f.allDown(state) {
+		return state.ISR
 	}
-	return slicesx.Distinct(slices.Concat(isr, f.unlisted()))
+	return slicesx.Distinct(slices.Concat(state.ISR, f.unlisted()))
 }
 
 // unlisted returns the brokers that are down, and those that were asked and could not list all their folders.
@@ -152,9 +154,9 @@ func (c *check) guessedLists(k course) (all []kafka.TopicPartition) {
 	for p, list := range c.writtenLists(k) {
 		tp := kafka.TopicPartition{Topic: p.topic.Name, Partition: list.Partition}
 		missing := p.Partition == nil
-		listLost := missing && c.allDown(c.strayState(tp).ISR)
+		listLost := missing && c.allDown(c.strayState(tp))
 		listDamaged := !missing && (!p.validReplicas() || p.strangers() != nil)
-		if listLost || listDamaged && c.allDown(p.isr()) {
+		if listLost || listDamaged && c.allDown(p.State.Payload) {
 			all = append(all, tp)
 		}
 	}

@@ -113,7 +113,7 @@ func TestAdviceKeepsRecords(t *testing.T) {
 			[]string{"FIRST leave only broker 12 in the ISR, since broker 13 would lead two-0"}},
 		{"the election that would keep records waits for the guard", two(ids{15, 12, 11}, -1, ids{12, 11}),
 			func(a answers) { a.withhold(11, "two-0"); a.forgetTwo(); a.GuardsLostDisks = brokermeta.Known(true) },
-			[]string{"but not before replicas-missing is gone", "!zk delete /controller"}},
+			[]string{"but not before there is a leader of two-0", "!zk delete /controller"}},
 		{"a deletion may wait for a silent broker", func(g tree) { g.mark(time.Hour) },
 			func(a answers) { a.silence(12, brokermeta.ErrUnreachable) },
 			[]string{"leave the election until broker-unreachable is gone"}},

@@ -89,7 +89,7 @@ func findControllerLacksListener(c *check) {
 	addresses := slicesx.Map(lacks, func(name string) string { return name + "://HOST:PORT" })
 	c.add(zkpaths.Controller, "controller %d lacks the brokers' listener %s; clients there cannot find it, so they cannot create, delete or reassign topics",
 		c.cluster.Controller.Payload.Broker, humanize.Series(lacks)).
-		remedy("it can serve them", "add "+strings.Join(addresses, ",")+" to its --listener, and restart it", electionByHand()).
+		remedy("it can serve them", "replace it by an instance whose --listener also has "+strings.Join(addresses, ","), c.electionWithoutCommand()).
 		remedy("they need Kerberos", "stop it, and leave the role to the brokers", electionByHand())
 }
 
@@ -98,7 +98,7 @@ func findControllerAddressWrong(c *check) {
 		c.add(zkpaths.Controller, "the address of controller %d leads to another server (%v); ISR changes and requests to create, delete or reassign topics go there",
 			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
 			remedy("the address means another host where the brokers run", "run doctor from there").
-			otherwise("correct its --advertised-listener and restart it, or stop it so that a broker takes the role", electionByHand())
+			otherwise("replace it by an instance with the right --advertised-listener", c.electionWithoutCommand())
 	}
 }
 
@@ -108,7 +108,7 @@ func findControllerUnreachable(c *check) {
 		c.add(zkpaths.Controller, "controller %d accepts no connection from here, although the brokers do (%v); if they cannot reach it either, no ISR can change from Kafka 2.7 on",
 			c.cluster.Controller.Payload.Broker, c.answers.ControllerErr).
 			remedy("it has crashed", "wait until its session ends").
-			remedy("it runs", "check its --advertised-listener and the firewall, or stop it so that a broker takes the role", electionByHand())
+			remedy("it runs", "check the firewall; if its --advertised-listener is wrong, replace it by an instance with the right one", c.electionWithoutCommand())
 	}
 }
 

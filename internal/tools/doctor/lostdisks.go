@@ -1,7 +1,7 @@
 package doctor
 
 import (
-	"slices"
+	"fmt"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -16,19 +16,21 @@ func (f *facts) withheldOn(b brokermeta.Broker) bool {
 	return f.answers.GuardsLostDisks.Value && b.FailedLogDirs() == nil
 }
 
-// withheldMembers returns the members of the ISR that run, but that the guard keeps from leading p.
-func (f *facts) withheldMembers(p partition) ids {
-	return slicesx.Filter(slicesx.SortedSet(p.isr()), func(id kafka.BrokerID) bool {
-		b := f.answers.Broker(id)
-		return b != nil && f.withheldOn(*b) && f.failed(p, id)
-	})
+// withheld reports whether a broker runs, and the guard keeps it from leading p.
+func (f *facts) withheld(p partition, id kafka.BrokerID) bool {
+	b := f.answers.Broker(id)
+	return b != nil && f.withheldOn(*b) && f.failed(p, id)
 }
 
-// remount adds the alternatives for withheld members whose folders still exist. They have not led, so their logs are still good.
+// withheldMembers returns the members of the ISR that are withheld.
+func (f *facts) withheldMembers(p partition) ids {
+	return slicesx.Filter(slicesx.SortedSet(p.isr()), func(id kafka.BrokerID) bool { return f.withheld(p, id) })
+}
+
+// remount adds the alternatives for withheld members whose folders still exist.
 func (c *check) remount(d draft, ps []partition) {
 	for _, id := range c.withheldMembers(ps[0]) {
-		says := humanize.Broker(id) + " still has its records, on a disk that is not mounted or not in log.dirs"
-		d.remedyIf(disksKept(says, ids{id}, ps...), "put that disk back, and restart the broker", restart(id)...).thenRerun()
+		d.courses = append(d.courses, mountAgain(id, ps).thenRerun())
 	}
 }
 
@@ -46,37 +48,64 @@ func (c *check) waitingForGuard(b brokermeta.Broker) []partition {
 	return slicesx.Filter(c.failedOn(b.ID), func(p partition) bool { return !p.topic.Deleting && c.leaderless(p) })
 }
 
-func (c *check) anyWaitsForGuard() bool {
-	return slices.ContainsFunc(c.asked(), func(b brokermeta.Broker) bool { return len(c.waitingForGuard(b)) > 0 })
+// needsGuard reports whether a controller without the guard could let a broker's offline replica erase others. The guard
+// prevents that by emptying the ISR, but not while all other replicas are down, or the broker has a failed log directory.
+func (f *facts) needsGuard(p partition, id kafka.BrokerID) bool {
+	electable := p.inSync(id) || f.mayAllowUnclean(p.topic)
+	return f.answers.GuardsLostDisks.Value && electable && len(p.Replicas) > 1 && !p.topic.Deleting && f.leaderless(p)
+}
+
+// needingGuard returns the partitions for which "run" must stay the controller.
+func (c *check) needingGuard() (all []partition) {
+	for _, b := range c.asked() {
+		all = append(all, slicesx.Filter(c.failedOn(b.ID), func(p partition) bool { return c.needsGuard(p, b.ID) })...)
+	}
+	return slicesx.Distinct(all)
 }
 
 func findReplicasMissing(c *check) {
 	for _, b := range c.asked() {
 		ps := slicesx.Filter(c.waitingForGuard(b), func(p partition) bool {
 			// If only withheld members are in the ISR, their findings say what the partition waits for.
-			explains := p.inSync(b.ID) || len(c.diskWait(p, b.ID).InSync) > 0
+			explains := p.inSync(b.ID) || p.emptied() || len(c.diskWait(p, b.ID).InSync) > 0
 			return explains && c.holds(p.String(), int64(b.ID), p.topic.Name)
 		})
-		for _, ps := range groups(ps, func(p partition) string { return c.diskWait(p, b.ID).Key() }) {
-			w := c.diskWait(ps[0], b.ID)
-			d := c.addPartitions(ps, "the controller keeps %s offline, because an empty replica would erase the others: %s", listOf(ps), w.Reason()).example(ps[0])
-			d.remedy("the records are needed", "let a replica with records lead (see offline-partition); "+humanize.Broker(b.ID)+" then copies them").forLater().
-				remedyIf(disksLost("they are not", brokersOf(ps), ps...), "start empty: "+w.StartEmpty(slicesx.Map(ps, partition.id)),
-					stop(b.ID), startWithoutRecords(b.ID, ps...))
+		alike := func(p partition) string {
+			return fmt.Sprint(c.diskWait(p, b.ID).Key(), c.needsGuard(p, b.ID), c.candidates(p) == nil)
+		}
+		for _, ps := range groups(ps, alike) {
+			c.addMissing(b.ID, ps)
 		}
 	}
 }
 
+// addMissing adds the finding for partitions that wait alike because a broker has no folders of them.
+func (c *check) addMissing(id kafka.BrokerID, ps []partition) {
+	d := c.addPartitions(ps, "the controller keeps %s offline, because an empty replica would erase the others: %s", listOf(ps), c.diskWait(ps[0], id).Reason()).example(ps[0])
+	if c.needsGuard(ps[0], id) {
+		d.Says += `; do not stop "run" meanwhile, since a broker that becomes the controller lets the empty replica lead`
+	}
+	letLead := "let a replica with records lead (see offline-partition); " + humanize.Broker(id) + " then copies them"
+	if c.candidates(ps[0]) != nil { // it can be elected, so nothing is gained by erasing it
+		d.remedy("", letLead).forLater()
+		return
+	}
+	// If the ISR lacks the broker, the next report has the election.
+	createFolders := diskcheck.DiskWait{Empty: id}.StartEmpty(slicesx.Map(ps, partition.id))
+	d.remedy("the records are needed", letLead).forLater().
+		remedyIf(disksLost("they are not", brokersOf(ps), ps...), "start empty: "+createFolders, stop(id), startWithoutRecords(id, ps...)).thenRerun()
+}
+
 func (f *facts) diskWait(p partition, empty kafka.BrokerID) diskcheck.DiskWait {
-	w := diskcheck.DiskWait{Empty: empty}
-	if !p.inSync(empty) {
+	w := diskcheck.DiskWait{Empty: empty, Emptied: p.emptied()}
+	if !p.inSync(empty) && !w.Emptied {
 		w.InSync = kafka.Without(p.isr(), f.withheldMembers(p))
 		return w
 	}
 	for _, id := range kafka.Without(p.Replicas, ids{empty}) {
 		if b := f.answers.Broker(id); b != nil && b.Leaderless.Sizes[p.id()] > 0 {
 			w.Have = append(w.Have, id)
-		} else {
+		} else if !f.withheld(p, id) {
 			w.MayHave = append(w.MayHave, id)
 		}
 	}

@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,4 +42,21 @@ func TestAdviceWhileTheGuardWithholdsTwoReplicas(t *testing.T) {
 		a.Topic("two").Partitions = []brokermeta.Partition{{Offline: ids{12, 13}}}
 	}}.stage(g, &o)
 	expectText(t, mustCheck(t, g.Tree, o), "broker 13 was the last in sync and has no folder", "!the records are on broker 13")
+}
+
+func TestStartEmptyNamesEveryFolder(t *testing.T) {
+	const partitions = 5
+	g, o := healthy(), Options{}
+	g.Controller(1000)
+	g.Topic("two", slices.Repeat([]ids{{13, 15}}, partitions)...)
+	for n := range int32(partitions) {
+		g.State("two", n, -1, 13)
+	}
+	answerScenario{brokers: func(a answers) {
+		a.guard()
+		for n := range partitions {
+			a.withhold(13, fmt.Sprint("two-", n))
+		}
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "create the empty folders two-0, two-1, two-2, two-3, two-4 in", `do not stop "run" meanwhile`)
 }

@@ -18,7 +18,8 @@ const unmountedCaution = "if a broker has run with its disk unmounted, do NOT st
 // cautionUnmounted marks the courses that start a stopped broker on a disk that may have records.
 func (c *check) cautionUnmounted() {
 	stoppedWithRecords := map[kafka.BrokerID]bool{}
-	for _, p := range slicesx.Filter(c.notable, func(p partition) bool { return !c.neverLed(p) }) {
+	// A broker that has run without its disk has not led a partition whose ISR the guard has emptied.
+	for _, p := range slicesx.Filter(c.notable, func(p partition) bool { return !c.neverLed(p) && !p.emptied() }) {
 		for _, id := range slices.Concat(c.established(p), p.isr()) { // a replica that a reassignment adds can be in sync too
 			stoppedWithRecords[id] = !c.eligible.Registered(id)
 		}

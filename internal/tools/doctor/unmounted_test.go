@@ -79,7 +79,7 @@ func TestRestartOfARegisteredBrokerDoesNotWarnOfAnUnmountedDisk(t *testing.T) {
 		a.GuardsLostDisks = brokermeta.Known(true)
 		a.withhold(12, "solo-0")
 	}}.stage(g, &o)
-	expectText(t, mustCheck(t, g.Tree, o), "put that disk back, and restart the broker", "!unmounted")
+	expectText(t, mustCheck(t, g.Tree, o), "put that disk back, and start the broker", "!unmounted")
 }
 
 // Of several brokers, the one that is killed may not be the one that is started.

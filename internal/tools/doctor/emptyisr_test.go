@@ -1,0 +1,93 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Broker 13 has started without its folder, and is the first replica.
+func TestAdviceForAnEmptyISR(t *testing.T) {
+	const mount, elect = "broker 13 still has its records, on a disk that is not mounted", "elect unclean --partition two-0 --bootstrap-server"
+	underRun := func(a answers) { a.guard(); a.withhold(13, "two-0") }
+	underKafka := func(a answers) { a.store(13, "two-0", 0) } // its LeaderAndIsr has created the folder
+	for name, c := range map[string]struct {
+		controller kafka.BrokerID
+		replicas   ids
+		brokers    func(answers)
+		cases      []string // in this order
+	}{
+		"run":                           {1000, ids{13, 11}, underRun, []string{mount, elect}},
+		"Kafka's controller":            {12, ids{13, 11}, underKafka, []string{mount, elect}},
+		"the empty broker is that":      {13, ids{13, 11}, underKafka, []string{mount, elect}},
+		"run does not answer":           {1000, ids{13, 11}, func(a answers) { a.withhold(13, "two-0") }, []string{mount, elect}},
+		"a third replica is down":       {12, ids{13, 11, 15}, underKafka, []string{mount, "broker 15 can come back", elect}},
+		"the intact one is down":        {12, ids{13, 15}, underKafka, []string{mount, "broker 15 can come back", "of broker 13 or 15 are gone for good", elect}},
+		"it is down under run":          {1000, ids{13, 15}, underRun, []string{mount, "broker 15 can come back", "all replicas are gone for good"}},
+		"the empty broker is down":      {12, ids{15, 11}, nil, []string{"broker 15 can come back", elect}},
+		"the disk is back":              {12, ids{13, 11}, nil, []string{"whichever has the longest log", elect}},
+		"the disk is back, and is full": {12, ids{13, 11}, func(a answers) { a.fail(13, "two-0") }, []string{"repair /b", elect}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g, o := healthy(), Options{}
+			g.Controller(c.controller)
+			answerScenario{znodes: two(c.replicas, -1, nil), brokers: c.brokers}.stage(g, &o)
+			r := mustCheck(t, g.Tree, o)
+			first := r.Findings[r.Plan[0].Index]
+			var rest string
+			for _, k := range first.Remedy {
+				rest += k.If + ": " + k.Do + " " + k.Run + "\n"
+			}
+			for _, want := range c.cases {
+				var found bool
+				if _, rest, found = strings.Cut(rest, want); !found {
+					t.Fatalf("want %q in its place:\n%s", want, printed(t, r, true))
+				}
+			}
+			expectText(t, r, "1. offline-partition", "the ISR is empty", "!--first", "!unclean.leader.election.enable", "!zk set", "!seem edited", "!elect nothing",
+				`!do not stop "run"`)
+			if slices.Contains(c.replicas, 11) {
+				expectText(t, r, "!ALL RECORDS", "!create the empty folder")
+			}
+		})
+	}
+}
+
+// Once every replica has its log, the election loses nothing that is left, so the default text has the command.
+func TestEmptyISRWithAllDisksBackNeedsOneCommand(t *testing.T) {
+	g, o := healthy(), Options{}
+	answerScenario{znodes: two(ids{13, 11}, -1, nil)}.stage(g, &o)
+	if text := printed(t, mustCheck(t, g.Tree, o), false); !strings.Contains(text, "zkcontroller elect unclean --partition two-0") {
+		t.Error(text)
+	}
+}
+
+func TestEmptyISRWithoutAnswers(t *testing.T) {
+	g := healthy()
+	two(ids{13, 11}, -1, nil)(g)
+	r := mustCheck(t, g.Tree, Options{})
+	if len(r.Findings) != 1 || r.Findings[0].Remedy[0].Actions[0].Kind != report.Probe {
+		t.Errorf("want one finding, which asks the brokers first:\n%s", printed(t, r, true))
+	}
+	expectText(t, r, "broker 11 still has its records", "broker 13 still has its records", "elect unclean")
+}
+
+func TestEmptyISRWhileNoBrokerRuns(t *testing.T) {
+	g := healthy()
+	two(ids{14, 15}, -1, nil)(g)
+	for _, path := range []string{"/brokers/ids/11", "/brokers/ids/12", "/brokers/ids/13", "/controller"} {
+		g.Delete(path)
+	}
+	expectText(t, mustCheck(t, g.Tree, Options{}), "the latest records may be on brokers 11, 12, 13, 14 and 15", "start each that can")
+}
+
+// The ISR does not say where the records are, so a lost replica list must name every broker that may have them.
+func TestEmptyISRBesideALostReplicaList(t *testing.T) {
+	g, o := healthy(), Options{}
+	two(ids{11}, -1, nil)(g)
+	g.text("/brokers/topics/two", `{"version":1,"partitions":{"0":[]}}`)
+	expectText(t, mustCheck(t, g.Tree, o), "FIRST find out which brokers have folders of two-0", "!zk set /brokers/topics/two ")
+}

@@ -1,0 +1,69 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// This file says how to get a new controller. If /controller is deleted under "run", the brokers compete for it too,
+// and one that wins has no guard against lost disks. So there, another instance takes over.
+
+// hasController reports whether there is a ZooKeeper-mode controller to replace.
+func (f *facts) hasController() bool {
+	return f.cluster.Controller.Status != zkmeta.Missing && !f.kraft()
+}
+
+// underRun reports whether the controller is "zkcontroller run". One with --register is not among the brokers either.
+func (c *check) underRun() bool {
+	node := c.cluster.Controller
+	persistent := c.hasStats && node.Stat.EphemeralOwner == 0
+	if node.Status != zkmeta.Present || c.kraft() || persistent || !c.absent(node.Payload.Broker) {
+		return false
+	}
+	hasGuard := c.answers != nil && c.answers.GuardsLostDisks.Value
+	b := c.brokers[node.Payload.Broker]
+	lostRegistration := b != nil && b.hasState // a broker whose znode somebody has deleted
+	return hasGuard || !lostRegistration
+}
+
+// newElection returns the action after which a new controller reads everything again.
+func (c *check) newElection() action {
+	if !c.hasController() || c.underRun() {
+		return c.electionWithoutCommand()
+	}
+	return c.command("zk", "delete", zkpaths.Controller)
+}
+
+// electionWithoutCommand is for an election that must follow work by hand, so that no command may be pasted for it.
+func (c *check) electionWithoutCommand() action {
+	if c.underRun() {
+		return takeover()
+	}
+	return electionByHand()
+}
+
+// letsBrokerWin reports whether an action ends the controller's term, and leaves open who is next.
+func (a action) letsBrokerWin() bool { return a.kind == report.ElectController && !a.takeover }
+
+// takeoverWords says how to do the takeover of a course, if it has one. They stand in for a command, and are withheld like one.
+func (k course) takeoverWords() []string {
+	all := slices.Concat(k.actions, k.inWordsOnly)
+	i := slices.IndexFunc(all, func(a action) bool { return a.takeover })
+	if i < 0 || k.withheldWhy != "" {
+		return nil
+	}
+	when := ""
+	switch first := slices.IndexFunc(k.actions, func(a action) bool { return a.line != "" }); {
+	case first > i:
+		when = "before the commands, "
+	case first >= 0:
+		when = "after the commands, "
+	}
+	return []string{
+		`since the controller is "run", the new one must take over from it: ` + when + "start another instance with --take-over, its own id and listeners, and otherwise the same settings",
+		`stop the old one only when the new one logs "ready", or a broker could be elected, which has no guard against lost disks`,
+	}
+}
