@@ -56,9 +56,18 @@ func (s *site) writeTo(tp kafka.TopicPartition) error {
 }
 
 // leaveInFlight appends a record that does not count as acknowledged. With acks=1, no time passes in which an ISR could shrink.
-func (s *site) leaveInFlight(tp kafka.TopicPartition) {
-	_, _ = s.request(s.leaderOf(tp), &kmsg.ProduceRequest{Version: 7, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
+func (s *site) leaveInFlight(id kafka.BrokerID, tp kafka.TopicPartition) error {
+	resp, err := s.request(id, &kmsg.ProduceRequest{Version: 7, Acks: 1, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
 		Topic: tp.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: tp.Partition, Records: batchOf([]byte("<in flight>"))}}}}})
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
+}
+
+// falseLeaders returns the brokers besides the leader that accept a record with acks=1, as from a producer with old metadata.
+func (s *site) falseLeaders(tp kafka.TopicPartition) ids {
+	return slicesx.Filter(kafka.Without(s.live(), ids{s.leaderOf(tp)}), func(id kafka.BrokerID) bool { return s.leaveInFlight(id, tp) == nil })
 }
 
 // commitOffset commits the end of the group's partition. The commit's metadata makes it a record like any other.

@@ -1,6 +1,7 @@
 package remedies
 
 import (
+	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -52,10 +53,31 @@ func (s *site) beginMove(m outageMove) {
 func addressOf(id kafka.BrokerID) string { return hostName(id) + ":9092" }
 
 func (s *site) suffer(m outageFault) {
-	if m.kind == powerFails {
+	switch m.kind {
+	case powerFails:
 		s.losePower()
-		return
+	case runStops:
+		s.endTermOfRun(s.stopRun)
+	case runCrashes:
+		s.endTermOfRun(s.killRun)
+	case runIsReplaced:
+		s.endTermOfRun(s.takeOver)
+	default:
+		s.sufferOnBroker(m)
 	}
+}
+
+// endTermOfRun fails if the next controller erases what the guard has saved.
+func (s *site) endTermOfRun(end func()) {
+	s.writeOff()
+	end()
+	time.Sleep(untilNoticed)
+	if lost := s.forfeited(); lost != nil {
+		s.t.Fatalf("%s: controller %d has erased %s of %s", lostRecord, s.controllerID(), lost[0].value, lost[0].TopicPartition)
+	}
+}
+
+func (s *site) sufferOnBroker(m outageFault) {
 	id := s.id(m.victim)
 	switch h := s.hosts[id]; m.kind {
 	case upgradedPinned, upgradedUnpinned:
@@ -88,6 +110,14 @@ func (s *site) suffer(m outageFault) {
 		s.shutDown(id)
 		s.wipe(id)
 		s.boot(id)
+	case returnsUnmounted:
+		s.shutDown(id)
+		s.unmount(id)
+		s.boot(id)
+	case returns:
+		s.boot(id)
+	case isDeposed:
+		s.depose(id)
 	case newIDOldDisks, newIDEmptyDisks:
 		s.endProcess(id, "crash")
 		time.Sleep(untilNoticed)
@@ -109,13 +139,27 @@ func (s *site) loseZooKeeper(id kafka.BrokerID) {
 	}
 }
 
+// depose takes a partition from a leader that has lost its session. Nobody tells it, since it is no replica at its return.
+func (s *site) depose(id kafka.BrokerID) {
+	tp := slicesx.Filter(s.busyPartitions(), func(tp kafka.TopicPartition) bool { return s.leaderOf(tp) == id })[0]
+	s.loseZooKeeper(id)
+	target := kafka.Without(s.brokers, ids{id})[:len(s.assignment(tp))]
+	s.put(zkpaths.ReassignPartitions, string(zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: tp, Replicas: target}})))
+	time.Sleep(untilNoticed)
+	s.repairLinks(ids{id})
+	time.Sleep(untilNoticed)
+	if !slices.Contains(s.falseLeaders(tp), id) {
+		s.t.Fatalf("broker %d has given up %s by itself", id, tp)
+	}
+}
+
 // losePower ends all brokers at once, while each leader has a record that its followers lack. The network restarts too.
 func (s *site) losePower() {
 	for _, id := range s.live() {
 		s.fault(id, "pause")
 	}
 	for _, tp := range s.busyPartitions() {
-		s.leaveInFlight(tp)
+		_ = s.leaveInFlight(s.leaderOf(tp), tp)
 	}
 	for _, id := range s.machines() {
 		s.endProcess(id, "crash")

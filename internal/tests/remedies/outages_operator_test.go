@@ -2,6 +2,7 @@ package remedies
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
@@ -34,11 +35,16 @@ func (o *onCall) applies(k course) bool {
 func (o *onCall) isSo(k course, c report.Condition) bool {
 	switch c.Fact {
 	case report.DisksKept:
+		if aboutMounts.MatchString(c.Says) {
+			return slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return o.unmounted[id] })
+		}
 		o.lookIfAsked(c)
 		return slices.ContainsFunc(c.Brokers, o.canStart)
 	case report.DisksLost:
 		o.lookIfAsked(c)
-		return !slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool { return o.hasDisks(id) && !o.diskless[id] })
+		return !slices.ContainsFunc(c.Brokers, func(id kafka.BrokerID) bool {
+			return o.hasDisks(id) && !o.diskless[id] && !o.runsEmpty(id, c.Partitions)
+		})
 	case advicetest.CanStart:
 		return o.exists(c.Brokers[0]) && !o.runs(c.Brokers[0])
 	case report.Renumbered:
@@ -63,6 +69,14 @@ func (o *onCall) isSo(k course, c report.Condition) bool {
 	}
 	o.fail(unknownAdvice, "the fact %s", c.Fact)
 	return false
+}
+
+// runsEmpty reports whether a running broker has no record of some partitions on any disk that it could use.
+func (o *onCall) runsEmpty(id kafka.BrokerID, partitions []string) bool {
+	hasRecords := func(tp kafka.TopicPartition) bool { return len(o.log(id, tp)) > 0 }
+	_, failed := o.badDirs[id]
+	hasAllDisks := o.up(id) && !failed && !o.unmounted[id]
+	return hasAllDisks && len(partitions) > 0 && !slices.ContainsFunc(partitionsNamed(partitions), hasRecords)
 }
 
 // logs compares replicas as kafka-dump-log.sh would.
@@ -178,6 +192,10 @@ func endsPlan(k course) bool {
 	return k.Rerun || slices.ContainsFunc(k.Actions, func(a report.Action) bool { return a.Kind == report.Probe })
 }
 
+func (k course) electsController() bool {
+	return slices.ContainsFunc(k.Actions, func(a report.Action) bool { return a.Kind == report.ElectController })
+}
+
 func (o *onCall) act(k course, failed ids) {
 	if id, found := o.survivor(k); found {
 		o.startSurvivor(k, id)
@@ -200,11 +218,33 @@ func (o *onCall) act(k course, failed ids) {
 			o.askBrokers(a.Brokers)
 		case !a.Command:
 			o.actManually(k, a, failed)
+		case strings.Contains(commands[0], " rehearse wipe "):
+			o.rehearseWipe(k, commands[0])
 		case o.typeIn(commands[0], o.dir) != 0 && !expectsExitCode.MatchString(k.words):
 			o.fail(failedCommand, "%s: %.200s", k.Name, commands[0])
 		}
 		if a.Command {
 			commands = commands[1:]
+		}
+		if o.plan.underRun { // producers do not wait for the end of a step
+			_ = o.clientsWrite()
+		}
+	}
+}
+
+// rehearseWipe fails unless the rehearsal reports errors only for the partitions that the step has announced.
+func (o *onCall) rehearseWipe(k course, command string) {
+	o.tell("$ %s", command)
+	stdout, stderr, _ := o.call(nil, append(strings.Fields(command)[1:], "-o", "json")...)
+	var r struct{ Findings []report.Finding }
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
+		o.fail(failedCommand, "%s: %v: %s", command, err, stderr)
+	}
+	announced := saysRehearsalReports.FindString(k.words)
+	for _, f := range r.Findings {
+		foreseen := announced != "" && !slices.ContainsFunc(f.All, func(tp string) bool { return !slices.Contains(k.GivesUp, tp) })
+		if f.Severity == report.Error && !foreseen {
+			o.fail(failedCommand, "%s: the step does not foresee %s of %v: %s", command, f.Name, f.All, f.Says)
 		}
 	}
 }
@@ -247,8 +287,22 @@ func (o *onCall) actManually(k course, a report.Action, failed ids) {
 		}))
 	case report.StartEmpty:
 		for _, id := range known {
+			if m := saysCreateFolders.FindStringSubmatch(k.words); m != nil {
+				named := partitionsIn(m[1])
+				if len(named) < len(a.Partitions) {
+					o.fail(unknownAdvice, "which folders to create besides %v: %s", named, k.words)
+				}
+				o.createFolders(id, named)
+				o.boot(id)
+				continue
+			}
 			o.startWithout(id, a.Partitions)
 		}
+	case report.ElectController:
+		if !saysTakeOver.MatchString(k.words) {
+			o.fail(unknownAdvice, "how to elect a controller: %s", k.words)
+		}
+		o.takeOver()
 	case report.Renumber:
 		if id, machine := a.Brokers[0], o.successor(a.Brokers[0]); machine != 0 {
 			o.shutDown(machine)
@@ -278,6 +332,9 @@ func (o *onCall) startAsTold(k course, brokers ids) {
 		}
 		if saysReplaceDisk.MatchString(k.gist()) {
 			o.replaceLogDir(id)
+		}
+		if aboutMounts.MatchString(k.condition) {
+			o.mount(id)
 		}
 		if k.Name == "protocol-too-new" {
 			o.pinProtocol(id)

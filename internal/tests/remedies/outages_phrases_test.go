@@ -16,6 +16,12 @@ var (
 	saysRepair      = regexp.MustCompile(`failed log directory .* repair`)
 	saysReplaceDisk = regexp.MustCompile(`^replace the disk, `)
 	expectsExitCode = regexp.MustCompile(`the exit code is 1`)
+	aboutMounts     = regexp.MustCompile(`on a disk that is not mounted`)
+	saysTakeOver    = regexp.MustCompile(`start another instance with --take-over`)
+
+	saysCreateFolders    = regexp.MustCompile(`create the empty folders? (.*?) in a log directory`)
+	saysRehearsalReports = regexp.MustCompile(`the rehearsal will report the loss of .* no other error is acceptable`)
+	partitionName        = regexp.MustCompile(`\w+-\d+`)
 
 	saysStartSurvivor = regexp.MustCompile(`only if no disk of broker \d+ survives \(otherwise start that broker instead, ` +
 		`once the replicated partitions that it has lost have other leaders\)`)
@@ -42,9 +48,11 @@ var outageConditions = []phrase[func(o *onCall, named ids) bool]{
 	{`^the topic was deleted on purpose$`, alwaysSo},
 	{`^the followers stay out although the network works$`, alwaysSo},
 	{`^it certainly was not$`, alwaysSo},
+	{`^the records are needed$`, func(o *onCall, _ ids) bool { return o.anyOfflineRecords() }},
 	{`^ZooKeeper was restored from a backup`, neverSo},
 	{`^the controller logs failed or slow requests`, neverSo},
 	{`^the throttle is too low`, neverSo},
+	{`has no listener that brokers reach$`, neverSo},
 	{`^(writes cannot wait|you consider a restart)$`, neverSo},
 }
 
@@ -60,10 +68,15 @@ var outageSteps = []phrase[func(o *onCall, named ids)]{
 	{`^check the network|^read the logs of its leaders`, doNothing},
 	// These leave the work to other steps.
 	{`^see |^get brokers? .* back in sync|^its partitions need a leader|, once that many brokers are running`, doNothing},
+	{`^let a replica with records lead`, doNothing},
 	{`^FIRST get .* (a leader|led by another broker)|^keep the files until`, doNothing},
 }
 
 func doNothing(*onCall, ids) {}
+
+func partitionsIn(text string) []kafka.TopicPartition {
+	return partitionsNamed(partitionName.FindAllString(text, -1))
+}
 
 func (o *onCall) isSoInWords(k course, says string) bool {
 	found := meanings(outageConditions, says)
@@ -117,6 +130,11 @@ func (o *onCall) doInWords(k course) {
 		o.fail(unknownAdvice, "add to outageSteps what this means in %s: %s", k.Name, k.words)
 	}
 	found[0](o, brokersIn(k.condition, k.About, k.BecauseOf, k.Says))
+}
+
+// anyOfflineRecords reports whether a disk that is left has records of a partition without a leader.
+func (o *onCall) anyOfflineRecords() bool {
+	return slices.ContainsFunc(o.expected(), func(r *record) bool { return o.leaderOf(r.TopicPartition) == kafka.NoLeader })
 }
 
 func (o *onCall) justStarted(id kafka.BrokerID) bool { return time.Since(o.launched[id]) < time.Minute }

@@ -12,15 +12,19 @@ import (
 
 // outage holds every choice that a seed makes. Brokers are the letters of a scene, and a is the first controller.
 type outage struct {
-	version  kafka.ProtocolVersion
-	brokers  int
-	topics   []outageTopic // the consumer group reads the first partition of the first
-	offsets  string        // the replicas of __consumer_offsets
-	rolled   bool          // there was a rolling restart
-	move     *outageMove   // in progress when the faults begin
-	deletion string        // the replicas of a topic that is deleted after the first fault, or ""
-	faults   []outageFault
-	standing func(scene) // causes a warning that the operator lives with, or is nil
+	version   kafka.ProtocolVersion
+	brokers   int
+	topics    []outageTopic // the consumer group reads the first partition of the first
+	offsets   string        // the replicas of __consumer_offsets
+	rolled    bool          // there was a rolling restart
+	move      *outageMove   // in progress when the faults begin
+	deletion  string        // the replicas of a topic that is deleted after the first fault, or ""
+	faults    []outageFault
+	standing  func(scene) // causes a warning that the operator lives with, or is nil
+	mayRemain string      // a finding whose advice is to leave things as they are, or ""
+
+	underRun bool // "zkcontroller run" takes over before the first topic is created
+	readsLog bool // the operator follows the remedies in the log of run before those of doctor
 
 	probe       bool // doctor asks the brokers from the start
 	defaultText bool // the operator follows the default text in its order, and --all only when it says so
@@ -43,7 +47,7 @@ type outageMove struct {
 
 type outageFault struct {
 	kind   faultKind
-	victim rune // a power failure has none
+	victim rune // a power failure and the faults of run have none
 }
 
 type faultKind string
@@ -64,18 +68,26 @@ const (
 	returnsEmpty     faultKind = "goes down, and is started without its disks"
 	newIDOldDisks    faultKind = "is replaced under a new id, with its disks"
 	newIDEmptyDisks  faultKind = "is replaced under a new id, with empty disks"
+
+	// No seed chooses these.
+	returnsUnmounted faultKind = "goes down, and is started with its disks unmounted"
+	returns          faultKind = "is started"
+	isDeposed        faultKind = "loses its session, and registers again after its first partition was reassigned"
+	runStops         faultKind = "run gets SIGTERM"
+	runCrashes       faultKind = "run gets SIGKILL"
+	runIsReplaced    faultKind = "another run takes over"
 )
 
 func (m outageFault) String() string {
-	if m.kind == powerFails {
+	if m.victim == 0 {
 		return string(m.kind)
 	}
 	return fmt.Sprintf("%c %s", m.victim, m.kind)
 }
 
 func (n outage) String() string {
-	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, defaultText=%v",
-		n.faults, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.defaultText)
+	return fmt.Sprintf("%v; Kafka %s, %d brokers, rolled=%v, move=%v, deletion=%v, probe=%v, defaultText=%v, underRun=%v, readsLog=%v",
+		n.faults, n.version, n.brokers, n.rolled, n.move != nil, n.deletion != "", n.probe, n.defaultText, n.underRun, n.readsLog)
 }
 
 // The faults to choose from. Those that are listed twice are twice as likely.

@@ -29,6 +29,11 @@ type site struct {
 	hung     map[kafka.BrokerID]*brokernode.Brokers
 	badDirs  map[kafka.BrokerID]badDir
 	launched map[kafka.BrokerID]time.Time
+	// unmounted has the brokers whose log directories are bare mount points. Their disks are at the same paths with unmountedSuffix.
+	unmounted map[kafka.BrokerID]bool
+
+	run         *instance // the latest, until it is stopped
+	runsStarted int
 }
 
 // badDir is a log directory that fails at each start until it is mended.
@@ -41,7 +46,8 @@ type badDir struct {
 func newSite(t *testing.T, n outage) *site {
 	c := newTrial(t, circumstances{version: n.version})
 	s := &site{scene: scene{trial: c, brokers: brokerIDs[:n.brokers]}, plan: n,
-		hung: map[kafka.BrokerID]*brokernode.Brokers{}, badDirs: map[kafka.BrokerID]badDir{}, launched: map[kafka.BrokerID]time.Time{}}
+		hung: map[kafka.BrokerID]*brokernode.Brokers{}, badDirs: map[kafka.BrokerID]badDir{}, launched: map[kafka.BrokerID]time.Time{},
+		unmounted: map[kafka.BrokerID]bool{}}
 	t.Cleanup(func() {
 		for id := range s.hung {
 			s.hosts[id].stop()
@@ -53,6 +59,9 @@ func newSite(t *testing.T, n outage) *site {
 		s.setUp(id)
 	}
 	s.boot(s.brokers...)
+	if n.underRun {
+		s.takeOver()
+	}
 	for _, topic := range n.topics {
 		s.createTopic(topic)
 	}
@@ -214,6 +223,39 @@ func (s *site) replaceLogDir(id kafka.BrokerID) {
 	}
 }
 
+const unmountedSuffix = ".unmounted"
+
+// unmount hides the disks of a broker that is down.
+func (s *site) unmount(id kafka.BrokerID) {
+	for _, dir := range s.hosts[id].options.LogDirs {
+		s.must(os.Rename(dir, dir+unmountedSuffix))
+	}
+	s.unmounted[id] = true
+}
+
+// mount undoes that, and hides what the broker has written since.
+func (s *site) mount(id kafka.BrokerID) {
+	if !s.unmounted[id] {
+		return
+	}
+	s.tell("mount the disks of broker %d", id)
+	for _, dir := range s.hosts[id].options.LogDirs {
+		s.must(os.RemoveAll(dir))
+		s.must(os.Rename(dir+unmountedSuffix, dir))
+	}
+	delete(s.unmounted, id)
+}
+
+// createFolders creates the empty folders that a stopped broker lacks.
+func (s *site) createFolders(id kafka.BrokerID, tps []kafka.TopicPartition) {
+	for _, tp := range tps {
+		if s.dirOf(id, tp) == "" {
+			s.tell("create the folder %s on broker %d", tp, id)
+			s.must(os.MkdirAll(filepath.Join(s.hosts[id].options.LogDirs[0], tp.String()), 0o700))
+		}
+	}
+}
+
 // takeOutFolders is removeFolders for a broker that may have lost a log directory.
 func (s *site) takeOutFolders(id kafka.BrokerID, partitions []string) {
 	for _, tp := range partitionsNamed(partitions) {
@@ -245,6 +287,7 @@ func (s *site) pinProtocol(id kafka.BrokerID) {
 // describe returns what a step can change. Epochs are left out, since raising them cures nothing by itself.
 func (s *site) describe() string {
 	var b strings.Builder
+	fmt.Fprintln(&b, s.unmounted)
 	for _, id := range s.machines() {
 		h := s.hosts[id]
 		fmt.Fprintln(&b, id, s.runs(id), s.registered(id), h.withoutZooKeeper.Load(), h.options.Broker.Version, s.badDirs[id])

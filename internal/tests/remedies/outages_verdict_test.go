@@ -24,6 +24,7 @@ const (
 	deadEnd       outageFailure = "DEAD END"
 	failedCommand outageFailure = "FAILED"
 	notCured      outageFailure = "NOT CURED"
+	lostGuard     outageFailure = "GUARD LOST"
 	unknownAdvice outageFailure = "UNKNOWN"
 )
 
@@ -86,7 +87,7 @@ func (s *shift) isNew(f report.Finding) bool {
 	usual := slices.ContainsFunc(s.usual, func(u report.Finding) bool {
 		return u.Name == f.Name && u.About == f.About && u.Severity == f.Severity
 	})
-	return f.Severity != report.Info && !usual
+	return f.Severity != report.Info && !usual && f.Name != s.plan.mayRemain
 }
 
 func (s *shift) stepsOf(r doctor.Report) []report.Finding {
@@ -95,6 +96,9 @@ func (s *shift) stepsOf(r doctor.Report) []report.Finding {
 
 // work follows doctor until the cluster is cured.
 func (s *shift) work() {
+	if s.plan.readsLog {
+		s.followLog()
+	}
 	for range maxRounds {
 		r := s.diagnose()
 		left := slicesx.Filter(r.Findings, s.isNew)
@@ -162,6 +166,7 @@ func (s *shift) ignoreUsual(r doctor.Report) (flags []string) {
 func (s *shift) followSteps(steps []report.Finding, before string) (advice []string, sentToAll bool) {
 	for _, f := range steps {
 		outdated := s.situation() != before
+		guarded := s.runIsActive()
 		taken := s.doStep(f)
 		if taken == nil && !outdated {
 			s.tellAlternatives(f)
@@ -172,6 +177,9 @@ func (s *shift) followSteps(steps []report.Finding, before string) (advice []str
 		}
 		s.steps++
 		s.settle()
+		if guarded && slices.ContainsFunc(taken, course.electsController) && !s.runIsActive() {
+			s.fail(lostGuard, "by %s: the controller is now %d", f.Name, s.controllerID())
+		}
 		s.checkKept(f.Name)
 		_ = s.clientsWrite()
 		s.acknowledged = len(s.records)
@@ -246,6 +254,9 @@ func (s *shift) checkCure() {
 	for _, tp := range s.userPartitions() {
 		if err := s.writeTo(tp); err != nil && !s.tooFewMachines(tp) {
 			s.fail(notCured, "doctor finds nothing, but %v", err)
+		}
+		if others := s.falseLeaders(tp); others != nil {
+			s.fail(notCured, "doctor finds nothing, but brokers %v accept records of %s without leading it", others, tp)
 		}
 	}
 	if err := s.commitOffset(); err != nil {
