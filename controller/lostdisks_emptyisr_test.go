@@ -108,7 +108,7 @@ func TestLeavingTheRoleWithAnEmptyISRWarnsOfNothing(t *testing.T) {
 	if doubtful := s.doubtful(); len(doubtful) > 0 {
 		t.Errorf("the guard is needed for %+v", doubtful)
 	}
-	if remedy := s.remedyOf("partitions stay offline"); strings.Contains(remedy, "keep this controller running") {
+	if remedy := s.remedyOf("partitions stay offline"); remedy == "" || strings.Contains(remedy, "this controller") {
 		t.Errorf("the remedy is %q", remedy)
 	}
 	s.handle(events.Shutdown{})
@@ -134,7 +134,9 @@ func TestLastMemberWithAFailedDirectoryStaysInTheISR(t *testing.T) {
 		s.emptyLastMember(2, 3)
 		s.describeDisksLate(2, 3)
 		s.wantState("with the failed directory", gone0, noLeader, 1)
-		if remedy := s.remedyOf("partitions stay offline"); !strings.HasPrefix(remedy, "repair /disk2/kafka and restart broker 1") {
+		remedy := s.remedyOf("partitions stay offline, because a log directory has failed")
+		needsGuard := strings.Contains(remedy, "keep this controller running")
+		if !strings.HasPrefix(remedy, "repair /disk2/kafka and restart broker 1") || needsGuard != othersHaveRecords {
 			t.Errorf("the remedy is %q", remedy)
 		}
 		if s.logged("partitions start empty") {

@@ -197,7 +197,8 @@ func (c *Context) readable(zk ZKState) error {
 	}
 	if zk.ControllerEpoch > c.Epoch {
 		return fmt.Errorf("%w: it was written by a controller of epoch %d, newer than ours, %d; "+
-			"if this lasts, delete /controller: the next controller continues above it", ErrStateChange, zk.ControllerEpoch, c.Epoch)
+			"if this lasts, delete /controller, or under run start another instance with --take-over: the next controller continues above it",
+			ErrStateChange, zk.ControllerEpoch, c.Epoch)
 	}
 	return nil
 }

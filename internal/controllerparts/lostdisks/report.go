@@ -123,11 +123,11 @@ func (q *Inquiry) reportWait(key string, w wait, tps []kafka.TopicPartition) {
 // aboutTheController says whether the partitions depend on this controller. If they wait for a broker that may never
 // return, it adds the way out that needs no folder, and so also works for brokers in memory.
 func (w wait) aboutTheController() (text string) {
-	anyAbsent := len(w.InSync)+len(w.MayHave) > 0
-	if !w.emptyISR && (anyAbsent || len(w.Have) > 0) {
+	onlyReplica := len(w.InSync)+len(w.Have)+len(w.MayHave) == 0
+	if !w.emptyISR && !onlyReplica {
 		text = "; meanwhile keep this controller running"
 	}
-	if len(w.FailedDirs) > 0 || len(w.Have) > 0 || !anyAbsent {
+	if len(w.FailedDirs) > 0 || len(w.Have) > 0 {
 		return text
 	}
 	text += ". If no record is worth keeping, as with brokers in memory, restart this controller with --guard-lost-disks=false"
