@@ -61,8 +61,8 @@ func TestStoredLogs(t *testing.T) {
 			if res.Exit != report.OK && res.Exit != report.Incomplete {
 				t.Errorf("exit %q, difference %+v", res.Exit, res.Difference)
 			}
-			if filepath.Base(path) == "revision10.jsonl.gz" && res.Exit != report.OK {
-				t.Error("the log of the last release does not replay to its end")
+			if name := filepath.Base(path); (name == "revision10.jsonl.gz" || name == "revision11.jsonl.gz") && res.Exit != report.OK {
+				t.Error("the log of one of the last releases does not replay to its end")
 			}
 			for _, run := range res.Runs {
 				if run.Missing != "" && !strings.Contains(run.Missing, "replay with the program that wrote the log") {

@@ -24,7 +24,8 @@ var eventLogs = map[string][]string{
 }
 
 // partlyReplayed lists the logs whose replay may stop, because they lack what it needs or the controller has changed since.
-var partlyReplayed = []string{"e694780/events.jsonl", "2e67497/events.jsonl", "2e67497/reassignment.jsonl"}
+var partlyReplayed = []string{"e694780/events.jsonl", "2e67497/events.jsonl", "2e67497/reassignment.jsonl",
+	"9c67f475/guard.jsonl", "0cf6b184/guard.jsonl"}
 
 func TestEventLogs(t *testing.T) {
 	t.Parallel()
