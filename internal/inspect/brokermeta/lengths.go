@@ -192,6 +192,15 @@ func (l Lengths) Longest() (longest kafka.BrokerID, preferred []kafka.BrokerID) 
 	return l.Brokers[i], l.Brokers[:i]
 }
 
+// CannotPutFirst says why "elect unclean" does not elect the longest log while a reassignment fixes the order of the candidates.
+func CannotPutFirst(longest kafka.BrokerID, candidates []kafka.BrokerID, mayCancel bool) error {
+	remedy := "stop " + humanize.Brokers(candidates[:slices.Index(candidates, longest)])
+	if mayCancel {
+		remedy = "cancel that reassignment, or " + remedy
+	}
+	return fmt.Errorf("broker %d has the longest log, but cannot be put first during a reassignment; %s, and try again", longest, remedy)
+}
+
 // String returns "end offset 200 on broker 2 and 300 on broker 3", or the same with sizes.
 func (l Lengths) String() string {
 	parts, measure := make([]string, len(l.values)), "size "

@@ -167,7 +167,10 @@ func topicViewOf(c *zkmeta.Cluster, t *zkmeta.Topic) Topic {
 			Adding: p.Adding, Removing: p.Removing, ISR: []kafka.BrokerID{}, Epoch: kafka.NoEpoch}
 		switch p.State.Status {
 		case zkmeta.Present:
-			view.Epoch, view.ISR = p.State.Payload.LeaderEpoch, p.State.Payload.ISR
+			view.Epoch = p.State.Payload.LeaderEpoch
+			if isr := p.State.Payload.ISR; isr != nil { // JSON shows an empty ISR as a list too
+				view.ISR = isr
+			}
 		case zkmeta.Unusable:
 			view.Error = c.Problem(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})).Err.Error()
 		}

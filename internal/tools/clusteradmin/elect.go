@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -30,23 +32,30 @@ func PrepareElection(ctx context.Context, admin Admin, unclean bool, tps []kafka
 		kind = "unclean"
 	}
 	e, err := PredictElection(ctx, admin, unclean, tps)
-	c := Change{
-		Activity: "electing leaders", InDoubt: `the elections may have been held: see "topics describe"`,
-		Apply: func(ctx context.Context, admin Admin) ([]Result, error) { return admin.Elect(ctx, e) },
-	}
-	for _, tp := range e.Needed {
-		c.Steps = append(c.Steps, Result{Item: tp.String(), Plan: kind + " election of " + tp.String()})
-	}
+	c := Change{Activity: "electing leaders", InDoubt: `the elections may have been held: see "topics describe"`}
 	if e.unlikely != nil {
 		c.Notes = []string{"the preferred replica cannot lead now, so expect no change for " + humanize.List(e.unlikely)}
 	}
 	if unclean { // always confirmed: the controller may find more to do than was predicted
 		c.Notes = []string{uncleanLoss}
 	}
+	var lengths map[kafka.TopicPartition]brokermeta.Lengths
+	var withheld []Result
 	if a, ok := admin.(ByRequest); ok && unclean && err == nil {
 		c.Refusals, err = a.guardElection(ctx, e)
 		c.Notes = append(c.Notes, a.incompleteLeaders(ctx, e)...)
-		c.addLengths(e.Needed, a.compareLogs(ctx, e.Needed))
+		lengths, withheld = a.compareLogs(ctx, e.Needed)
+		e = e.without(withheld)
+	}
+	for _, tp := range e.Needed {
+		c.Steps = append(c.Steps, Result{Item: tp.String(), Plan: kind + " election of " + tp.String()})
+	}
+	if lengths != nil {
+		c.addLengths(e.Needed, lengths)
+	}
+	c.Apply = func(ctx context.Context, admin Admin) ([]Result, error) {
+		results, err := admin.Elect(ctx, e)
+		return explainWithheld(results, withheld), err
 	}
 	return c, err
 }
@@ -54,14 +63,24 @@ func PrepareElection(ctx context.Context, admin Admin, unclean bool, tps []kafka
 // incompleteLeaders warns of each replica that an unclean election would choose although it is still being
 // added. The first live replica is chosen, and during a reassignment the list begins with the target.
 func (a ByRequest) incompleteLeaders(ctx context.Context, e Election) (notes []string) {
-	moves, _ := a.ListMoves(ctx) // an election does not depend on these two answers
-	live, _ := LiveBrokers(ctx, a)
+	moves, _ := a.ListMoves(ctx) // an election does not depend on these answers
+	if len(moves) == 0 || len(e.Needed) == 0 {
+		return nil
+	}
+	states, _ := a.replicaStates(ctx, e.Needed)
 	for _, o := range moves {
-		up := slices.DeleteFunc(slices.Clone(o.Replicas), func(id kafka.BrokerID) bool { _, ok := live[id]; return !ok })
-		if older := kafka.Without(up, o.Adding); len(older) > 0 && older[0] != up[0] && slices.Contains(e.Needed, o.topicPartition) {
-			notes = append(notes, fmt.Sprintf(`warning: %s would be led by broker %d, which a reassignment is still adding; broker %d may have more records and would lose them; "reassign cancel" first`,
-				o.Partition, up[0], older[0]))
+		s := states[o.topicPartition]
+		up := slices.DeleteFunc(slices.Clone(o.Replicas), func(id kafka.BrokerID) bool { return !slices.Contains(s.candidates, id) })
+		older := kafka.Without(up, o.Adding)
+		if len(older) == 0 || older[0] == up[0] {
+			continue
 		}
+		remedy := `"reassign cancel" first`
+		if !reassignment.MayCancel(o.assignment(), s.isr, up) {
+			remedy = "leave out --first"
+		}
+		notes = append(notes, fmt.Sprintf("warning: %s would be led by broker %d, which a reassignment is still adding; broker %d may have more records and would lose them; %s",
+			o.Partition, up[0], older[0], remedy))
 	}
 	return notes
 }

@@ -14,29 +14,39 @@ import (
 // uncleanLoss says what an unclean election costs.
 const uncleanLoss = "an unclean election loses the records that the new leader lacks, also those that other live replicas have"
 
-// compareLogs returns how much the replicas have from which an unclean election would choose for
-// each of tps. What cannot be learned is left out, because the election does not depend on it.
-func (a ByRequest) compareLogs(ctx context.Context, tps []kafka.TopicPartition) map[kafka.TopicPartition]brokermeta.Lengths {
+// compareLogs returns how much the replicas have from which an unclean election would choose for each of tps, and a
+// failure for each partition whose live replicas the guard against lost disks keeps offline. What cannot be learned is
+// left out, because the election does not depend on it.
+func (a ByRequest) compareLogs(ctx context.Context, tps []kafka.TopicPartition) (lengths map[kafka.TopicPartition]brokermeta.Lengths, withheld []Result) {
 	if len(tps) == 0 {
-		return nil
+		return nil, nil
 	}
 	limited, cancel := context.WithTimeout(ctx, a.Timeout/5)
 	defer cancel()
 	states, _ := a.replicaStates(limited, tps)
-	logs, lengths := a.askLogs(limited, states), map[kafka.TopicPartition]brokermeta.Lengths{}
+	logs := a.askLogs(limited, states)
+	lengths = map[kafka.TopicPartition]brokermeta.Lengths{}
 	for tp, s := range states {
 		lengths[tp] = brokermeta.CompareLogs(tp, s.candidates, logs)
 	}
-	return lengths
+	for tp, why := range a.findWithheld(limited, states, logs) {
+		withheld = append(withheld, ResultOf(tp.String(), "", fmt.Errorf("%w: %w", kafka.EligibleLeadersNotAvailable, why)))
+	}
+	return lengths, withheld
 }
 
-// askLogs asks all candidates at once, and returns a function that has each one's answer.
+// askLogs asks all candidates at once, and returns a function that has each one's answer. If a partition has no
+// candidate, it asks the brokers of the offline replicas instead.
 func (a ByRequest) askLogs(ctx context.Context, states map[kafka.TopicPartition]replicaState) func(kafka.BrokerID) brokermeta.Logs {
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout/5) // a silent broker must not use up the command's time
 	defer cancel()
 	hosted := map[kafka.BrokerID][]kafka.TopicPartition{}
 	for tp, s := range states {
-		for _, id := range s.candidates {
+		asked := s.candidates
+		if len(asked) == 0 {
+			asked = s.offline
+		}
+		for _, id := range asked {
 			hosted[id] = append(hosted[id], tp)
 		}
 	}
@@ -55,6 +65,8 @@ func (a ByRequest) askLogs(ctx context.Context, states map[kafka.TopicPartition]
 type replicaState struct {
 	leader     kafka.BrokerID // NoLeader unless it is live
 	replicas   []kafka.BrokerID
+	isr        []kafka.BrokerID
+	offline    []kafka.BrokerID // the replicas on live brokers that the controller does not elect
 	candidates []kafka.BrokerID // the live replicas that are not in failed log directories, in the order of assignment
 }
 
@@ -83,8 +95,10 @@ func (a ByRequest) replicaStates(ctx context.Context, tps []kafka.TopicPartition
 			if !wanted[tp] {
 				continue
 			}
-			s := replicaState{leader: kafka.NoLeader, replicas: ids(p.Replicas)}
-			s.candidates = ids(slices.DeleteFunc(p.Replicas, func(id int32) bool { return !live[id] || slices.Contains(p.OfflineReplicas, id) }))
+			s := replicaState{leader: kafka.NoLeader, replicas: ids(p.Replicas), isr: ids(p.ISR)}
+			up := ids(slices.DeleteFunc(p.Replicas, func(id int32) bool { return !live[id] }))
+			s.candidates = kafka.Without(up, ids(p.OfflineReplicas))
+			s.offline = kafka.Without(up, s.candidates)
 			if live[p.Leader] {
 				s.leader = kafka.BrokerID(p.Leader)
 			}

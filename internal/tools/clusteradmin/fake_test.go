@@ -156,6 +156,12 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 		}
 	case *kmsg.ElectLeadersResponse:
 		k.changes++
+		for _, p := range k.partitions {
+			if !slices.ContainsFunc(kafka.Without(k.live, k.offline), func(id kafka.BrokerID) bool { return slices.Contains(p.Replicas, id) }) {
+				r.Topics = append(r.Topics, kmsg.ElectLeadersResponseTopic{Topic: "t",
+					Partitions: []kmsg.ElectLeadersResponseTopicPartition{{Partition: p.Partition, ErrorCode: int16(kafka.EligibleLeadersNotAvailable)}}})
+			}
+		}
 	case *kmsg.DescribeConfigsResponse:
 		for _, asked := range req.(*kmsg.DescribeConfigsRequest).Resources {
 			row := kmsg.DescribeConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName}

@@ -49,6 +49,15 @@ func (d dangers) refuseBecause(tps []kafka.TopicPartition, risk string) (results
 // guardMoves refuses all moves if one of them could remove the last live in-sync replica of its
 // partition. A move without replicas is a cancellation.
 func guardMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment) (refusals []Result, _ error) {
+	found, err := MoveDangers(ctx, admin, moves)
+	if err != nil {
+		return nil, err
+	}
+	return dangers(found).refuse(PartitionsOf(moves))
+}
+
+// MoveDangers returns the reason for each move that could delete the last good copy of its partition.
+func MoveDangers(ctx context.Context, admin Reader, moves []zkpaths.Reassignment) (map[kafka.TopicPartition]error, error) {
 	if len(moves) == 0 {
 		return nil, nil
 	}
@@ -87,7 +96,7 @@ func guardMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment)
 			found[m.Partition] = err
 		}
 	}
-	return found.refuse(PartitionsOf(moves))
+	return found, nil
 }
 
 // moveDanger says why p must not be reassigned to target and what to do instead, or returns nil.
@@ -95,8 +104,13 @@ func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) 
 	if givenUp := kafka.Without(p.Adding, target); p.Error != "" && len(givenUp) > 0 {
 		return fmt.Errorf("the replicas on %s would be deleted, and the ISR is unknown (%s); try again when \"topics describe\" shows it", humanize.Brokers(givenUp), p.Error)
 	}
-	if reassignment.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
+	neverLed := p.Epoch == kafka.NoEpoch && len(p.ISR) == 0
+	if neverLed || reassignment.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
 		return nil
+	}
+	if len(p.ISR) == 0 {
+		return fmt.Errorf(`the ISR is empty, and the replicas on %s would be deleted although they may have the last records; give the partition a leader with "elect unclean" first`,
+			humanize.Brokers(kafka.Without(p.Adding, target)))
 	}
 	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })
 	if len(good) == 0 {

@@ -18,6 +18,9 @@ func growing(n int32, isr ...kafka.BrokerID) Partition {
 	return Partition{Partition: n, Leader: isr[0], Replicas: idList{4, 2, 3}, Adding: idList{2, 3}, ISR: isr}
 }
 
+// emptied is growing without a leader, and with an empty ISR.
+var emptied = Partition{Leader: kafka.NoLeader, Replicas: idList{4, 2, 3}, Adding: idList{2, 3}}
+
 func moveTo(n int32, target ...kafka.BrokerID) []zkpaths.Reassignment {
 	return []zkpaths.Reassignment{{Partition: kafka.TopicPartition{Topic: "t", Partition: n}, Replicas: target}}
 }
@@ -52,6 +55,9 @@ func TestMovesKeepTheLastInSyncReplica(t *testing.T) {
 		"roll back":                   {growing(0, 2), idList{1, 2, 3}, idList{4}, "keeps broker 2"},
 		"replace":                     {growing(0, 2), idList{1, 2, 3}, idList{3, 1}, "keeps broker 2"},
 		"replace and keep":            {growing(0, 2), idList{1, 2, 3}, idList{2, 1}, ""},
+		"cancel, empty ISR":           {emptied, idList{1, 2, 3, 4}, nil, `the replicas on brokers 2 and 3 would be deleted although they may have the last records; give the partition a leader with "elect unclean"`},
+		"replace, empty ISR":          {emptied, idList{1, 2, 3, 4}, idList{2, 1}, "the ISR is empty, and the replicas on broker 3 would"},
+		"extend, empty ISR":           {emptied, idList{1, 2, 3, 4}, idList{2, 3, 1}, ""},
 		"shrink to a dead replica":    {Partition{Leader: 4, Replicas: idList{4, 2}, ISR: idList{4, 2}}, idList{1, 2}, idList{4}, "keeps broker 2"},
 		"shrink to one that lags":     {Partition{Leader: 2, Replicas: idList{4, 2}, ISR: idList{2}}, idList{1, 2, 4}, idList{4}, ""}, // waits for it
 		"move away from the only one": {Partition{Leader: 2, Replicas: idList{2}, ISR: idList{2}}, idList{1, 2}, idList{1}, ""},
@@ -156,5 +162,13 @@ func TestUncleanElectionWarnsOfANewReplica(t *testing.T) {
 	c, err := PrepareElection(t.Context(), k.start(t), true, nil)
 	if notes := strings.Join(c.Notes, "\n"); err != nil || !strings.Contains(notes, "t-0 would be led by broker 3, which a reassignment is still adding; broker 2") {
 		t.Errorf("%v\n%s", err, notes)
+	}
+}
+
+func TestAPartitionThatNeverHadALeaderHasNothingToLose(t *testing.T) {
+	p := emptied
+	p.Epoch = kafka.NoEpoch
+	if err := moveDanger(p, idList{4}, func(kafka.BrokerID) bool { return true }); err != nil {
+		t.Error(err)
 	}
 }

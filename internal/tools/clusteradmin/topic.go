@@ -106,6 +106,10 @@ func moveOf(tp kafka.TopicPartition, a kafka.ReplicaAssignment) Move {
 	return Move{Partition: tp.String(), Replicas: a.Replicas, Adding: a.Adding, Removing: a.Removing, Target: a.Target(), topicPartition: tp}
 }
 
+func (m Move) assignment() kafka.ReplicaAssignment {
+	return kafka.ReplicaAssignment{Replicas: m.Replicas, Adding: m.Adding, Removing: m.Removing}
+}
+
 func indexMoves(moves []Move) map[kafka.TopicPartition]Move {
 	index := make(map[kafka.TopicPartition]Move, len(moves))
 	for _, o := range moves {
