@@ -77,3 +77,24 @@ func TestUncleanElectionWithoutBrokersFails(t *testing.T) {
 		}
 	})
 }
+
+func TestNoActionDeletesAReplicaWhileTheISRIsEmpty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		r.check(r.cluster.CreateTopic(r.Context(), cluster.Topic{Name: "t", Partitions: 1, Replication: 3}))
+		for path, data := range map[string]string{
+			"/brokers/topics/t":                    `{"version":2,"partitions":{"0":[7,8,20]},"adding_replicas":{"0":[20]}}`,
+			"/brokers/topics/t/partitions/0/state": `{"controller_epoch":1,"leader":-1,"version":1,"leader_epoch":9,"isr":[]}`,
+		} {
+			r.do("write-znode", url.Values{"path": {path}, "data": {data}, "version": {"0"}}.Encode())
+		}
+		for action, query := range map[string]url.Values{
+			"move":        {"partition": {"t-0"}, "replicas": {"7,8"}},
+			"write-znode": {"path": {"/admin/reassign_partitions"}, "data": {`{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[7,8]}]}`}},
+		} {
+			if _, err := r.Plan(t.Context(), action, query); !strings.Contains(fmt.Sprint(err), "the ISR is empty") {
+				t.Errorf("%s: %v", action, err)
+			}
+		}
+	})
+}

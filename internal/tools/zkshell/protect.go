@@ -56,6 +56,9 @@ func (c *Change) protect(ctx context.Context) error {
 	if err := guard.Check(ctx); err != nil {
 		return err
 	}
+	if c.Path == zkpaths.ReassignPartitions && c.After != nil {
+		return c.protectPlan(ctx)
+	}
 	return c.protectTopic(ctx)
 }
 
