@@ -61,6 +61,7 @@ func (c Restart) rehearse(r *rehearsal) {
 // The takeover was the change.
 func (Failover) rehearse(r *rehearsal) {
 	r.checkFailover()
+	r.checkEndOfGuard()
 	r.failForVetoed()
 	for _, name := range r.state().QueuedTopics() {
 		r.warn("deletion-waits", name, "the deletion would still not end: "+r.stuckDeletion(name).Why, "")

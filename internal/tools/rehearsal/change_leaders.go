@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -49,7 +50,7 @@ func (c Elect) rehearse(r *rehearsal) {
 		case res.Error == kafka.EligibleLeadersNotAvailable:
 			s := r.waitFor(res.Partition, p.now.Replicas)
 			r.report.Stuck = append(r.report.Stuck, s)
-			r.fail("never-completes", name, "no replica can lead: "+s.Why, "start one of those brokers")
+			r.fail("never-completes", name, "no replica can lead: "+s.Why, "start a broker that has the records; doctor names it")
 		case r.answered(name, res.RowError) && p.unclean:
 			r.warn("unclean-election", name, uncleanSays, "")
 			r.compareLogs(p)
@@ -66,7 +67,7 @@ func (r *rehearsal) electByRequest(c Elect) (results []events.ElectionResult) {
 // electLongest puts the replica with the longest log first for the time of the election, as the live command does.
 func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
 	var reorder, restore []events.ReassignmentRow
-	var unknown []kafka.TopicPartition
+	var leaderless, unknown, refused []kafka.TopicPartition
 	named := slicesx.Set(c.Partitions)
 	r.state().EachPartition(func(known *statemachine.Partition) {
 		tp := known.TopicPartition
@@ -75,20 +76,34 @@ func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
 		if !p.wasLeaderless || !selected {
 			return
 		}
-		switch lengths := r.lengths(p); {
-		case len(lengths.Brokers) < 2:
-		case !lengths.Exact:
+		leaderless = append(leaderless, tp)
+		candidates := r.candidates(p)
+		switch longest, ok := r.longest(tp, candidates); {
+		case !ok:
 			unknown = append(unknown, tp)
-		case !p.before.Reassigning(): // a reassignment in progress fixes the order
-			if longest, ahead := lengths.Longest(); len(ahead) > 0 {
-				first := []kafka.BrokerID{longest}
-				reorder = append(reorder, events.ReassignmentRow{Partition: tp, Target: append(first, kafka.Without(p.before.Replicas, first)...)})
-				restore = append(restore, events.ReassignmentRow{Partition: tp, Target: p.before.Replicas})
-			}
+		case longest == first(candidates):
+		case p.before.Reassigning():
+			refused = append(refused, tp)
+			why := brokermeta.CannotPutFirst(longest, candidates, reassignment.MayCancel(p.before.ReplicaAssignment, p.before.ISR, candidates))
+			r.fail("reassignment-in-progress", tp.String(), "elect unclean would refuse: "+why.Error(), "")
+		default:
+			head := []kafka.BrokerID{longest}
+			reorder = append(reorder, events.ReassignmentRow{Partition: tp, Target: append(head, kafka.Without(p.before.Replicas, head)...)})
+			restore = append(restore, events.ReassignmentRow{Partition: tp, Target: p.before.Replicas})
 		}
 	})
 	if unknown != nil {
 		r.notChecked("which replica of "+humanize.List(unknown)+" has the longest log; the result assumes the first live one", "elect unclean --dry-run compares the logs")
+	}
+	if refused != nil { // the command goes on with the others
+		if len(named) == 0 {
+			c.Partitions = leaderless
+		}
+		isRefused := slicesx.Set(refused)
+		c.Partitions = slicesx.Filter(c.Partitions, func(tp kafka.TopicPartition) bool { return !isRefused[tp] })
+		if len(c.Partitions) == 0 {
+			return nil
+		}
 	}
 	if reorder == nil {
 		return r.electByRequest(c)
@@ -99,15 +114,34 @@ func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
 	return results
 }
 
-// lengths returns those of the logs that an unclean election can choose from.
-func (r *rehearsal) lengths(p *partition) brokermeta.Lengths {
-	live := slices.DeleteFunc(slices.Clone(p.before.Replicas), func(id kafka.BrokerID) bool { return !r.running(id) || r.offline[id][p.TopicPartition] })
-	return r.answers.Lengths(p.TopicPartition, live)
+// candidates returns the replicas that an unclean election can choose from, in its order.
+func (r *rehearsal) candidates(p *partition) []kafka.BrokerID {
+	return slicesx.Filter(p.before.Replicas, func(id kafka.BrokerID) bool { return r.running(id) && !r.offline[id][p.TopicPartition] })
+}
+
+// longest returns the first candidate with the longest log, or false if the brokers' answers do not show that.
+func (r *rehearsal) longest(tp kafka.TopicPartition, candidates []kafka.BrokerID) (kafka.BrokerID, bool) {
+	if len(candidates) < 2 {
+		return first(candidates), true
+	}
+	withLog := slicesx.Filter(candidates, func(id kafka.BrokerID) bool {
+		b := r.answers.Broker(id)
+		return b == nil || !b.Leaderless.Lacks(tp)
+	})
+	if len(withLog) == 1 {
+		return withLog[0], true
+	}
+	lengths := r.answers.Lengths(tp, withLog)
+	if !lengths.Exact {
+		return kafka.NoLeader, false
+	}
+	longest, _ := lengths.Longest()
+	return longest, true
 }
 
 // compareLogs warns if an unclean election has passed over a live replica with a longer log.
 func (r *rehearsal) compareLogs(p *partition) {
-	if lengths := r.lengths(p); lengths.Loss() != "" && p.now.Leader == lengths.Brokers[0] {
+	if lengths := r.answers.Lengths(p.TopicPartition, r.candidates(p)); lengths.Loss() != "" && p.now.Leader == lengths.Brokers[0] {
 		r.warn("shorter-log-wins", p.String(), lengths.Loss(), "")
 	}
 }

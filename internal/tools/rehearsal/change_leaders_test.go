@@ -29,3 +29,27 @@ func TestUncleanElectionAmongLogsOfDifferentLengths(t *testing.T) {
 		t.Errorf("without the brokers' answers, not checked: %v", r.NotChecked)
 	}
 }
+
+func TestUncleanElectionDuringAReassignment(t *testing.T) {
+	pay1 := kafka.TopicPartition{Topic: "pay", Partition: 1}
+	longestOn := func(id kafka.BrokerID) Options {
+		return asked(func(c *brokermeta.Cluster) {
+			for i := range c.Brokers {
+				c.Brokers[i].Leaderless.Ends = map[kafka.TopicPartition]int64{pay0: 200, pay1: 200}
+			}
+			c.Broker(id).Leaderless.Ends[pay0] = 300
+		})
+	}
+	const refusal = "error reassignment-in-progress pay-0: broker 13 has the longest log, but cannot be put first during a reassignment; "
+	named := Elect{Partitions: []kafka.TopicPartition{pay0}, Unclean: true}
+
+	lastDown := given(moving, without("/brokers/ids/11"), without("/controller"), state(pay0, -1, 11))
+	r := run(t, lastDown, named, longestOn(13))
+	found(t, r, refusal+"cancel that reassignment, or stop broker 12")
+	equal(t, "{}", r.Moves)
+	found(t, run(t, lastDown, named, longestOn(12)), "warning unclean-election pay-0")
+
+	// With an empty ISR, the cancellation would be refused. The other partitions get their leaders.
+	r = run(t, given(moving, state(pay0, -1), state(pay1, -1)), Elect{Unclean: true}, longestOn(13))
+	found(t, r, refusal+"stop broker 12", "warning unclean-election pay-1")
+}

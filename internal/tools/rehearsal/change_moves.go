@@ -85,6 +85,8 @@ func Route(byZnode bool) string {
 	return " when submitted to a broker"
 }
 
+const electFirst = "give the partition a leader with elect unclean first"
+
 // move submits rows, reports what becomes of them, and returns those that were accepted.
 func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.ReassignmentRow) {
 	losesLeader := make([]bool, len(rows))
@@ -102,13 +104,20 @@ func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.Reassi
 		tp := rows[i].Partition
 		if losesLeader[i] && answer.Error == kafka.InvalidReplicaAssignment {
 			r.report.Predicted[tp.String()] = answer.Error.String()
-			r.fail("would-lose-leader", tp.String(), "the controller refuses: "+answer.Message, "wait until a replica that stays is in sync")
-			r.differs(tp.String(), "accepts this and deletes the last in-sync replica")
+			remedy, deleted := "wait until a replica that stays is in sync", "the last in-sync replica"
+			if hasEmptyISR(r.state().Partition(tp)) {
+				remedy, deleted = electFirst, "a replica that may have the last records"
+			}
+			r.fail("would-lose-leader", tp.String(), "the controller refuses: "+answer.Message, remedy)
+			r.differs(tp.String(), "accepts this and deletes "+deleted)
 		} else if r.answered(tp.String(), answer) {
 			started = append(started, rows[i])
 			if p := r.state().Partition(tp); p != nil && r.state().Moving(tp) {
-				r.fail("never-completes", tp.String(), "the reassignment would not end: "+r.stuckMove(p).Why,
-					"bring those brokers back in sync first; a reassignment needs a leader and all its target replicas")
+				remedy := "bring those brokers back in sync first; a reassignment needs a leader and all its target replicas"
+				if hasEmptyISR(p) {
+					remedy = electFirst
+				}
+				r.fail("never-completes", tp.String(), "the reassignment would not end: "+r.stuckMove(p).Why, remedy)
 			}
 		}
 	}

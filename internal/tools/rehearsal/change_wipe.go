@@ -12,6 +12,8 @@ import (
 // Wipe starts brokers with empty disks. Those that are running fail first.
 type Wipe struct{ Brokers []kafka.BrokerID }
 
+const wouldErase = "would-erase-records"
+
 // Unless it guards against lost disks, the controller elects an empty broker like any other,
 // and the followers then truncate their logs to the leader's.
 func (c Wipe) rehearse(r *rehearsal) {
@@ -40,6 +42,8 @@ func (c Wipe) rehearse(r *rehearsal) {
 	}
 	for p, had := range hadLeader {
 		switch {
+		case p.before.hasState && len(p.before.ISR) == 0:
+			r.judgeEmptyISR(p, ids)
 		case r.disks != nil && !had:
 			r.judgeGuarded(p, ids, up)
 		case r.disks != nil:
@@ -58,18 +62,35 @@ func (r *rehearsal) couldLeadAtOnce(p *partition, ids []kafka.BrokerID) bool {
 		slices.ContainsFunc(read.State.Payload.ISR, func(id kafka.BrokerID) bool { return slices.Contains(ids, id) && r.cluster.Broker(id) == nil })
 }
 
+// judgeEmptyISR fails if a wiped broker may have records of p. With an empty ISR, any replica may have the longest log.
+func (r *rehearsal) judgeEmptyISR(p *partition, wiped []kafka.BrokerID) {
+	const remedy = "before the wipe, start the brokers that have records, run elect unclean, and let the other replicas catch up"
+	holders := r.folders.holders(p.before.Replicas, p.TopicPartition)
+	kept := kafka.Without(holders, wiped)
+	switch lost := kafka.Without(holders, kept); {
+	case len(lost) == 0:
+	case len(kept) == 0:
+		r.report.Destroys[p.String()] = Erased
+		p.unclean = false // the guard starts it empty, which is no second loss
+		r.fail(wouldErase, p.String(), "its ISR is empty, and its last records are on "+humanize.Brokers(lost), remedy)
+	default:
+		r.fail(wouldErase, p.String(), "its ISR is empty, and its longest log may be on "+humanize.Brokers(lost), remedy)
+	}
+}
+
 // erased reports that an empty broker leads p. up are the wiped brokers that were running.
 func (r *rehearsal) erased(p *partition, wiped, up []kafka.BrokerID) {
-	const name = "would-erase-records"
+	const useOldDisks = "if the old disks can still be read, start the broker with them instead; if they are lost, doctor --all has the steps"
 	r.report.Destroys[p.String()] = Erased
 	switch others := kafka.Without(p.before.Replicas, wiped); {
 	case len(kafka.Without(p.before.ISR, up)) < len(p.before.ISR):
-		r.fail(name, p.String(), "no other live broker is in sync, so an empty broker would lead and all records would be lost", replicateFirst)
-	case len(others) > 0:
-		r.fail(name, p.String(), "an empty broker would lead, and the replicas that still have the records would truncate their logs to nothing",
+		r.fail(wouldErase, p.String(), "no other live broker is in sync, so an empty broker would lead and all records would be lost", replicateFirst)
+	case len(r.folders.holders(others, p.TopicPartition)) > 0:
+		r.fail(wouldErase, p.String(), "an empty broker would lead, and the replicas that still have the records would truncate their logs to nothing",
 			"before the empty broker starts, make another replica the leader: start its broker if it is down, and use elect unclean if it is not in the ISR")
+	case len(others) > 0:
+		r.fail(wouldErase, p.String(), "there are no records on "+humanize.Brokers(others)+" either, so the partition would start again without records", useOldDisks)
 	default:
-		r.fail(name, p.String(), "all replicas are on "+humanize.Brokers(p.before.Replicas)+", so the partition would start again without records",
-			"if the old disks can still be read, start the broker with them instead; if they are lost, doctor --all has the steps")
+		r.fail(wouldErase, p.String(), "all replicas are on "+humanize.Brokers(p.before.Replicas)+", so the partition would start again without records", useOldDisks)
 	}
 }

@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -64,6 +65,9 @@ func newReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, 
 	r := reading{tree: tree, cluster: cluster}
 	if err != nil || opts.Ask == nil {
 		return r, err
+	}
+	if len(maps.Collect(leaderlessPartitions(cluster))) > 0 { // the guard against lost disks may be the reason
+		parts |= brokermeta.ControllerListeners
 	}
 	r.answers = opts.Ask(ctx, cluster, parts)
 	r.compared = r.answers != nil && opts.ReadAgain != nil && brokermeta.HasViews(cluster)

@@ -2,48 +2,80 @@ package rehearsal
 
 import (
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// disks answers the guard against lost disks. A replica on a broker that was not wiped counts as one with records.
+// disks answers the guard against lost disks as the live brokers would, except for those that were wiped.
 type disks struct {
 	*loop
-	wiped []kafka.BrokerID
+	folders folders
+	asked   map[kafka.BrokerID]diskcheck.DiskQuestion
+	wiped   []kafka.BrokerID
 }
 
 func (d *disks) AwaitDisks([]kafka.BrokerID) {}
 
-func (d *disks) AskDisks(_ kafka.Broker, q diskcheck.DiskQuestion, late events.Event) {
+func (d *disks) AskDisks(b kafka.Broker, q diskcheck.DiskQuestion, late events.Event) {
+	d.asked[b.ID] = q
 	if q == diskcheck.WhichLackRecords {
 		d.queue.Put(late)
 	}
 }
 
 func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (diskcheck.DiskAnswer, bool) {
-	if !slices.Contains(d.wiped, id) {
-		about = nil
+	if slices.Contains(d.wiped, id) {
+		return diskcheck.DiskAnswer{Broker: id, Lacking: about}, true
 	}
-	return diskcheck.DiskAnswer{Broker: id, Lacking: about}, true
+	lacks := func(tp kafka.TopicPartition) bool { return d.folders.missing(id, tp) }
+	if d.asked[id] == diskcheck.WhichLackRecords {
+		lacks = func(tp kafka.TopicPartition) bool { return !d.folders.mayHaveRecords(id, tp) }
+	}
+	return diskcheck.DiskAnswer{Broker: id, Lacking: slicesx.Filter(about, lacks), FailedDirs: d.folders.failedDirs(id)}, true
 }
 
-// noteWithheld names the partitions that have no leader although a member of their ISR is registered. If the guard is the
-// reason, the simulated controller elects an empty replica there, since it does not know which folders are missing.
+// mayGuard reports whether the live controller has the guard, or is dedicated and has not said.
+func (r *rehearsal) mayGuard() bool {
+	if r.answers != nil && r.answers.GuardsLostDisks.Known {
+		return r.answers.GuardsLostDisks.Value
+	}
+	return r.dedicated()
+}
+
+// leaderlessPartitions yields the partitions without a leader, except those that are being deleted.
+func leaderlessPartitions(c *zkmeta.Cluster) iter.Seq2[kafka.TopicPartition, *zkmeta.Partition] {
+	return func(yield func(kafka.TopicPartition, *zkmeta.Partition) bool) {
+		for _, t := range c.Topics {
+			for i := range t.Partitions {
+				p := &t.Partitions[i]
+				leaderless := !t.Deleting && p.State.Status == zkmeta.Present && p.Leader() == kafka.NoLeader
+				if leaderless && !yield(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}, p) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// noteWithheld names the partitions that have no leader although a member of their ISR is registered, unless the brokers'
+// answers explain that. If the guard is the reason, the simulated controller elects an empty replica there.
 func (r *rehearsal) noteWithheld() {
-	if unguarded := r.answers != nil && r.answers.GuardsLostDisks == brokermeta.Known(false); unguarded || !r.dedicated() {
+	simulated := r.disks != nil && r.knowsLogDirs()
+	if !r.mayGuard() || simulated {
 		return
 	}
 	var waiting []kafka.TopicPartition
-	for _, t := range r.cluster.Topics {
-		for _, p := range t.Partitions {
-			if !t.Deleting && p.Leader() == kafka.NoLeader && slices.ContainsFunc(p.State.Payload.ISR, func(id kafka.BrokerID) bool { return r.cluster.Broker(id) != nil }) {
-				waiting = append(waiting, kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})
-			}
+	for tp, p := range leaderlessPartitions(r.cluster) {
+		if slices.ContainsFunc(p.State.Payload.ISR, func(id kafka.BrokerID) bool { return r.cluster.Broker(id) != nil && !r.offline[id][tp] }) {
+			waiting = append(waiting, tp)
 		}
 	}
 	if len(waiting) > 0 {
@@ -53,26 +85,66 @@ func (r *rehearsal) noteWithheld() {
 
 // learnGuard gives the simulated controller the guard if the live one has it. That matters only for a Wipe.
 func (r *rehearsal) learnGuard(change Change) {
-	if _, wipes := change.(Wipe); !wipes || !r.dedicated() {
+	if _, wipes := change.(Wipe); !wipes || !r.mayGuard() {
 		return
 	}
-	switch {
-	case r.answers == nil || !r.answers.GuardsLostDisks.Known:
+	if r.answers == nil || !r.answers.GuardsLostDisks.Known {
 		r.notChecked(fmt.Sprintf("whether controller %d guards against lost disks; the result assumes that it does not", r.controllerID()),
 			"run rehearse on the live cluster, from a host that reaches that controller's listener")
-	case r.answers.GuardsLostDisks.Value:
-		r.disks = &disks{loop: &r.loop}
-		r.limit("controller %d guards against lost disks; the result holds only while it has the role, and the brokers answer it", r.controllerID())
+		return
 	}
+	r.disks = &disks{loop: &r.loop, folders: r.folders, asked: map[kafka.BrokerID]diskcheck.DiskQuestion{}}
+	// On healthy disks, only the guard keeps a replica offline. Its broker creates the folder once the guard allows that.
+	maps.DeleteFunc(r.offline, func(id kafka.BrokerID, _ map[kafka.TopicPartition]bool) bool { return r.folders.failedDirs(id) == nil })
+	r.limit("controller %d guards against lost disks; the result holds only while it has the role, and the brokers answer it", r.controllerID())
 }
 
 // judgeGuarded reports what the guard makes of a partition that had no leader when the wiped brokers started.
 func (r *rehearsal) judgeGuarded(p *partition, wiped, up []kafka.BrokerID) {
-	switch {
-	case slices.Contains(wiped, p.now.Leader):
-		r.erased(p, wiped, up)
-	case !r.running(p.now.Leader):
+	switch leader := p.now.Leader; {
+	case !r.running(leader):
 		r.fail("would-wait-for-records", p.String(), "the guard against lost disks would keep it offline, so that the other replicas keep their records",
 			"before the wipe, make another replica the leader: start its broker if it is down, and use elect unclean if it is not in the ISR")
+	case slices.Contains(wiped, leader), r.folders.missing(leader, p.TopicPartition):
+		r.erased(p, wiped, up)
 	}
+}
+
+// checkEndOfGuard fails for the partitions that only the live controller's guard protects: a running member of the ISR has
+// no folder, and another replica may have records. A partition whose ISR the guard has emptied is safe under any controller.
+func (r *rehearsal) checkEndOfGuard() {
+	if !r.mayGuard() {
+		return
+	}
+	var emptied []kafka.TopicPartition
+	for tp, p := range leaderlessPartitions(r.cluster) {
+		if len(p.State.Payload.ISR) == 0 {
+			emptied = append(emptied, tp)
+		}
+		for _, id := range p.State.Payload.ISR {
+			if !r.folders.missing(id, tp) {
+				continue
+			}
+			if holders := r.folders.holders(kafka.Without(p.Replicas, []kafka.BrokerID{id}), tp); len(holders) > 0 {
+				r.failUnprotected(tp, id, holders)
+			}
+		}
+	}
+	if emptied != nil {
+		r.limit("the ISR of %s is empty, so under the next controller it needs elect unclean, even if a missing disk returns", humanize.List(emptied))
+	}
+}
+
+// failUnprotected reports that a controller without the guard can elect a member of the ISR that has no folder.
+func (r *rehearsal) failUnprotected(tp kafka.TopicPartition, member kafka.BrokerID, holders []kafka.BrokerID) {
+	const handOver = `; until then keep this controller, or replace it only with another "run --take-over"`
+	erases := fmt.Sprintf("elects the empty replica on broker %d, which erases the records on %s", member, humanize.Brokers(holders))
+	if failed := r.folders.failedDirs(member); failed != nil {
+		r.fail(wouldErase, tp.String(), "if a broker becomes the controller and the failed log directory "+humanize.List(failed)+" is then replaced, it "+erases,
+			fmt.Sprintf("repair that directory and restart broker %d, or run elect unclean if its records are lost", member)+handOver)
+		return
+	}
+	r.report.Destroys[tp.String()] = Erased
+	r.fail(wouldErase, tp.String(), "if a broker becomes the controller, it "+erases,
+		fmt.Sprintf("mount the disk of broker %d again and restart it, or run elect unclean once %s can lead", member, humanize.Brokers(holders))+handOver)
 }

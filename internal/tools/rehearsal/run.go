@@ -20,7 +20,8 @@ type rehearsal struct {
 	tree    *zkmeta.Tree
 	cluster *zkmeta.Cluster     // as it was read
 	answers *brokermeta.Cluster // nil if the brokers were not asked
-	disks   *disks              // nil unless the controller guards against lost disks
+	folders folders
+	disks   *disks // nil unless the controller guards against lost disks
 	report  *Report
 
 	viewsFinding *report.Finding        // set if the brokers and the znodes differ
@@ -46,11 +47,11 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 	}
 	r := &rehearsal{ctx: ctx, opts: opts, tree: basis.tree, cluster: basis.cluster, answers: basis.answers, report: newReport(basis.cluster)}
 	r.partitions, r.configs = map[kafka.TopicPartition]*partition{}, map[string]map[string]string{}
+	r.folders, r.offline = newFolders(r.answers), r.answers.OfflineReplicas(r.cluster)
 	r.reportAnswers(parts)
 	r.learnGuard(change)
 	r.noteWithheld()
 	r.reportViews(basis, lasting)
-	r.offline = r.answers.OfflineReplicas(r.cluster)
 	r.learnSettings(change)
 	r.report.Assumed = r.assumptions()
 	if r.checkInput(change) && ctx.Err() == nil {

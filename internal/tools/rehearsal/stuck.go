@@ -45,6 +45,8 @@ func (r *rehearsal) explain(about string, ids []kafka.BrokerID, offline func(kaf
 		switch {
 		case !r.running(id):
 			words = append(words, humanize.Broker(id)+" is not registered")
+		case offline(id) && r.folders.failedDirs(id) == nil && r.mayGuard():
+			words = append(words, "the guard against lost disks holds back the empty replica on "+humanize.Broker(id))
 		case offline(id):
 			words = append(words, strings.TrimSpace(humanize.Broker(id)+" has a failed log directory "+humanize.List(r.answers.Broker(id).FailedLogDirs())))
 		default:
@@ -62,10 +64,15 @@ func (r *rehearsal) stuckMove(p *statemachine.Partition) Stuck {
 	if r.running(p.Leader) {
 		return r.waitFor(p.TopicPartition, kafka.Without(p.Assignment.Target(), p.ISR))
 	}
+	if hasEmptyISR(p) {
+		return Stuck{About: name, WaitsFor: notNil(nil), Why: "there is no leader to copy from: the ISR is empty"}
+	}
 	s := r.waitFor(p.TopicPartition, p.ISR)
 	s.Why = "there is no leader to copy from: " + s.Why
 	return s
 }
+
+func hasEmptyISR(p *statemachine.Partition) bool { return p.HasLeadership && len(p.ISR) == 0 }
 
 func (r *rehearsal) stuckDeletion(name string) Stuck {
 	var down []kafka.BrokerID
