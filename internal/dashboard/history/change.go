@@ -120,6 +120,8 @@ func (c Change) Why() string {
 	case c.MovesLeader():
 		_, rule := c.LeaderRule()
 		return rule
+	case c.EmptiesISR():
+		return timeline.EmptyISRRule
 	case c.Cause == timeline.CauseReplicaOffline:
 		return "a replica that is offline or being removed leaves the ISR"
 	case c.Cause == timeline.CauseEpochBump:

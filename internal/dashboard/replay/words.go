@@ -60,6 +60,8 @@ func (t *builder) changeText(c *timeline.Change, about kafka.BrokerID) string {
 			"and fences it by raising the leader epoch of %s to %d", c.Name(), c.To.Epoch)
 	case c.Cause == timeline.CauseAlterPartition:
 		return "the controller writes the ISR " + humanize.BrokerList(c.To.ISR) + " to the state znode, as the leader has asked"
+	case c.EmptiesISR():
+		return "the controller empties the ISR in ZooKeeper, because its last member has no folder and no controller must elect it"
 	case onlyRemoves && slices.Equal(left, []kafka.BrokerID{about}):
 		return "the controller removes it from the ISR in ZooKeeper"
 	case onlyRemoves:

@@ -10,7 +10,7 @@ import (
 // The commands in a controller's remedies that change the cluster.
 var (
 	znodeCommand    = regexp.MustCompile(`zkcontroller zk delete /[\w/]+`)
-	electionCommand = regexp.MustCompile(`zkcontroller elect unclean --partition [\w.-]+( --[a-z]+)*`)
+	electionCommand = regexp.MustCompile(`(zkcontroller elect unclean(?: --partition [\w.-]+)+(?: --first)?)(?: --bootstrap-server HOST:PORT)?`)
 )
 
 // AddressedRemedy makes the commands in a controller's remedy name their cluster. Otherwise they would
@@ -22,5 +22,5 @@ func AddressedRemedy(remedy string, connect []string) string {
 		flags = strings.TrimPrefix(report.Command(connect...), report.Command())
 	}
 	remedy = znodeCommand.ReplaceAllStringFunc(remedy, func(command string) string { return command + flags })
-	return electionCommand.ReplaceAllString(remedy, "$0 --bootstrap-server HOST:PORT")
+	return electionCommand.ReplaceAllString(remedy, "$1 --bootstrap-server HOST:PORT") // older event logs lack the flag
 }

@@ -30,6 +30,10 @@ func (c *Change) ElectionText(verb string) (text string) {
 	}
 	chosen := humanize.Broker(c.To.Leader) + " " + verb + ": "
 	switch name := c.Cause; {
+	case c.EndsEmptyISR():
+		return chosen + "the ISR was empty, and either its last member has its folder again, or no replica has records"
+	case c.Unclean && c.From != nil && len(c.From.ISR) == 0:
+		text = chosen + "it is out of sync, so records may be lost, but the ISR was empty"
 	case c.Unclean:
 		text = chosen + "it is out of sync, so records may be lost, but no member of " + isr + " could lead"
 	case c.To.Leader < 0:
@@ -57,3 +61,17 @@ func (c *Change) ElectionText(verb string) (text string) {
 
 // LeftOutRule is why a change with CauseFollowerLeftOut was made.
 const LeftOutRule = "the leader proposed a follower that was unregistered or shutting down, so the controller fenced it with a new leader epoch"
+
+// EmptiesISR reports whether the last member left the ISR of a partition that had no leader, which only the guard against
+// lost disks causes. Kafka before 1.1 could empty an ISR too, but in the write that took the leader away.
+func (c *Change) EmptiesISR() bool {
+	return c.From != nil && c.From.Leader < 0 && len(c.From.ISR) > 0 && len(c.To.ISR) == 0
+}
+
+// EmptyISRRule is why a change that EmptiesISR was made.
+const EmptyISRRule = "the last in-sync replica had no folder, so the controller emptied the ISR to keep every controller from electing it"
+
+// EndsEmptyISR reports whether the guard elected a leader cleanly although the ISR was empty.
+func (c *Change) EndsEmptyISR() bool {
+	return c.From != nil && len(c.From.ISR) == 0 && c.To.Leader >= 0 && !c.Unclean
+}

@@ -1,6 +1,11 @@
 package timeline
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
 
 func TestLeaderRuleIsASentence(t *testing.T) {
 	for want, c := range map[string]Change{
@@ -16,6 +21,20 @@ func TestLeaderRuleIsASentence(t *testing.T) {
 		c.Replicas, c.From = ids{2, 3}, &State{ISR: ids{2}}
 		if _, got := c.LeaderRule(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestWordsForAnEmptyISR(t *testing.T) {
+	last, empty := State{Leader: kafka.NoLeader, ISR: []kafka.BrokerID{1}}, State{Leader: kafka.NoLeader}
+	emptied := Change{Topic: "t", From: &last, To: empty, Cause: CauseReplicaOffline}
+	if got := emptied.text(); !strings.HasSuffix(got, "ISR [1] -> [] (its last member has no folder)") {
+		t.Error(got)
+	}
+	for want, unclean := range map[string]bool{"its last member has its folder again": false, "records may be lost, but the ISR was empty": true} {
+		elected := Change{From: &empty, To: State{Leader: 1, ISR: last.ISR}, Cause: "offline", Unclean: unclean}
+		if _, got := elected.LeaderRule(); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -83,6 +83,8 @@ func (c *Change) text() string {
 	cause := c.Cause
 	if c.Unclean {
 		cause = "unclean"
+	} else if c.EmptiesISR() {
+		cause = "its last member has no folder"
 	}
 	return fmt.Sprintf("%s: leader %s, ISR %s (%s)", c.Name(), leader, isr, cause)
 }

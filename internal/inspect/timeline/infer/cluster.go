@@ -45,6 +45,10 @@ type partition struct {
 	reassigned Stamp
 	state      *kafka.Leadership // nil if missing or damaged
 	written    Stamp
+	// lastISR is what the guard against lost disks has taken out of an ISR that is empty now. It counts only in the
+	// controller epoch of that write, since no other controller knows it.
+	lastISR   []kafka.BrokerID
+	emptiedIn int32
 }
 
 // New returns a cluster of which nothing is known.
@@ -66,11 +70,12 @@ func (c *Cluster) partition(tp kafka.TopicPartition) *partition {
 }
 
 // Forget drops the partitions that Recall can supply, and those that no longer exist.
-// It keeps those that wait for a state, since only it knows why.
+// It keeps those that wait for a state or have an emptied ISR, since only it knows why.
 func (c *Cluster) Forget(exists func(kafka.TopicPartition) bool) {
 	kept := map[kafka.TopicPartition]*partition{} // a map never shrinks
 	for tp, p := range c.partitions {
-		if (p.state == nil || p.reassigned.Zxid > p.written.Zxid) && exists(tp) {
+		waits := p.state == nil || p.reassigned.Zxid > p.written.Zxid || p.lastISR != nil
+		if waits && exists(tp) {
 			kept[tp] = p
 		}
 	}
@@ -134,6 +139,12 @@ func (c *Cluster) Apply(w Write) Trigger {
 // ApplyState is Apply for a partition's decoded state, which is nil if missing or damaged.
 func (c *Cluster) ApplyState(tp kafka.TopicPartition, state *kafka.Leadership, at Stamp) {
 	p := c.partition(tp)
+	switch {
+	case state == nil || len(state.ISR) > 0:
+		p.lastISR = nil
+	case p.state != nil && c.emptiedByGuard(*p.state, *state):
+		p.lastISR, p.emptiedIn = p.state.ISR, state.ControllerEpoch
+	}
 	p.state, p.written = state, at
 }
 

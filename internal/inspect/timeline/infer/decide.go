@@ -43,7 +43,7 @@ func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w
 		return d, why
 	}
 	d.Before = *p.state
-	d.Unclean = unclean(d.Before, after)
+	d.Unclean = unclean(d.Before, after) && !c.restoresLastMember(p, after, w.At)
 	if after.LeaderEpoch == d.Before.LeaderEpoch && after.Leader == d.Before.Leader {
 		d.Cause = timeline.ByLeader
 		return d, Trigger{Event: timeline.ISRChangeEvent, Text: "the leader changed the ISR"}
@@ -86,6 +86,10 @@ func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Dec
 	}
 	if d.Before.Leader < 0 && d.After.Leader >= 0 {
 		return c.revival(p, d, now), statemachine.OfflineElection
+	}
+	if c.emptiedByGuard(d.Before, d.After) {
+		text := fmt.Sprintf("broker %d was the last in sync and was registered, so it probably had no folder for the replica", d.Before.ISR[0])
+		return Trigger{Event: "DisksDescribed", Text: text}, statemachine.OfflineElection
 	}
 	gone, target := removed(d), p.Target()
 	for _, id := range gone {
