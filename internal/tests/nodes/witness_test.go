@@ -133,7 +133,9 @@ func TestBrokerThatReachesZooKeeperIsAWitnessAtOnce(t *testing.T) {
 			withWitnessRig(t, release, func(r *witnessRig) {
 				r.zkLines[1].cut(true)
 				r.untilGone(1)
-				r.wantState("broker 1 is gone", 2, 2)
+				synctest.Wait()
+				// Not the state znode: broker 1 still fetches, so a leader of 0.10.2 may have added it again by now.
+				r.loggedOnce("wrote ISR", "cause:replica-offline", "isr:[2] leader:2")
 				if waits := r.lines("no broker has shown"); len(waits) > 0 {
 					r.Errorf("the controller has waited: %q", waits)
 				}
