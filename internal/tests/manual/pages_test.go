@@ -108,7 +108,9 @@ func TestIncidentOfTheGuide(t *testing.T) {
 	followWithDev(t, diagnosis, strings.Replace(incident, "--timeout 5s", "--timeout 2s", 1))
 }
 
-func TestWatchedZnodes(t *testing.T) { followWithDev(t, "docs/znodes.md", Read(t, "docs/znodes.md")) }
+func TestWatchedZnodes(t *testing.T) {
+	followWithDev(t, znodes, strings.Replace(Read(t, znodes), Section(t, znodes, byHandWalk), "", 1))
+}
 
 const (
 	replication = "docs/replication.md"
