@@ -11,13 +11,12 @@ import (
 // alterISR applies the table of spec/controller.md §7.12 to one row and returns the state to write. It returns nil
 // if the row is refused or, with NoError, if the partition already has that state.
 //
-// Version 0 comes from Kafka 2.7 to 3.1, whose controller has neither row 2 nor row 8. After OPERATION_NOT_ATTEMPTED,
+// Version 0 comes from Kafka 2.7 to 3.1, whose controller does not have row 8. After OPERATION_NOT_ATTEMPTED,
 // a leader of 2.7 to 3.0 never changes that ISR again in its leader epoch. So a broker that is not live is left out
 // instead, and the caller raises the leader epoch (see leavesOut). To admit it, as Kafka 2.8 does, would lose records if
 // it came back with an empty disk and were elected.
 func alterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
 	recovery := kafka.LeaderRecoveryState(row.Recovery)
-	isAhead := row.ZKVersion > p.ZKVersion || row.LeaderEpoch > p.LeaderEpoch
 	isIneligible := func(id kafka.BrokerID) bool {
 		mayStay := r.Version == 0 && slices.Contains(p.ISR, id) // such as a leader in its controlled shutdown
 		return !c.Live(id) && !mayStay
@@ -27,11 +26,10 @@ func alterISR(c *statemachine.Context, p *statemachine.Partition, r events.Alter
 		row.ISR = leaveOut(row.ISR, p.ISR, func(id kafka.BrokerID) bool { return id != r.Broker && isIneligible(id) })
 	}
 	switch {
-	case isAhead && r.Version == 0:
-		// After NOT_CONTROLLER the leader would repeat the request forever, and all its other ISR changes would wait.
+	case isAhead(row, p):
+		// Kafka answers NOT_CONTROLLER. The leader then repeats its whole request forever, and all its other ISR changes
+		// wait. catchUpOnStates has ruled out that we were replaced.
 		return nil, kafka.InvalidUpdateVersion
-	case isAhead:
-		return nil, kafka.NotController
 	case row.LeaderEpoch < p.LeaderEpoch:
 		return nil, kafka.FencedLeaderEpoch
 	case p.Leader == r.Broker && slices.Equal(p.ISR, row.ISR) && p.Recovery == recovery:
@@ -49,6 +47,11 @@ func alterISR(c *statemachine.Context, p *statemachine.Partition, r events.Alter
 	}
 	return &kafka.Leadership{ControllerEpoch: c.Epoch, LeaderAndISR: kafka.LeaderAndISR{Leader: r.Broker,
 		LeaderEpoch: row.LeaderEpoch, ISR: row.ISR, Recovery: recovery, ZKVersion: row.ZKVersion}}, kafka.NoError
+}
+
+// isAhead reports whether a row has a later leader epoch or partition epoch than memory.
+func isAhead(row events.AlterPartitionRow, p *statemachine.Partition) bool {
+	return row.ZKVersion > p.ZKVersion || row.LeaderEpoch > p.LeaderEpoch
 }
 
 // leavesOut reports whether a row that alterISR has accepted names a follower that does not join.

@@ -106,21 +106,46 @@ func TestAlterPartitionChangesBothISRs(t *testing.T) {
 	s.wantState("after the request", kept0, 1, 1, 3)
 }
 
-// Only the first row is ahead, and neither is written. A deposed controller must answer NOT_CONTROLLER, since after
-// INVALID_UPDATE_VERSION the leader would not ask its successor.
-func TestRoleIsCheckedIfAnyRowOfVersion0IsAhead(t *testing.T) {
-	s := newScripted(t)
-	s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.ControllerEpoch, Data: []byte("7"), Version: zkserver.AnyVersion})
-	var got kafka.ErrorCode
+// askWithRowAhead sends a request whose first row is ahead, and returns the top-level error and those of the rows.
+func (s *scripted) askWithRowAhead(version int16, second events.AlterPartitionRow) (codes []kafka.ErrorCode) {
 	s.Active().Put(events.AlterPartition{
 		Broker:      1,
 		BrokerEpoch: s.Brokers[1].Epoch,
-		Partitions:  []events.AlterPartitionRow{{Topic: "gone", LeaderEpoch: 9}, {Topic: "kept", LeaderEpoch: -1}},
-		Reply:       func(top kafka.ErrorCode, _ []events.AlterPartitionResult) { got = top },
+		Version:     version,
+		Partitions:  []events.AlterPartitionRow{{Topic: "gone", LeaderEpoch: 9}, second},
+		Reply: func(top kafka.ErrorCode, rows []events.AlterPartitionResult) {
+			codes = append(codes, top)
+			for _, row := range rows {
+				codes = append(codes, row.Error)
+			}
+		},
 	})
 	s.must(s.Settle())
-	if got != kafka.NotController {
-		t.Errorf("the answer is %v", got)
+	return codes
+}
+
+// A NOT_CONTROLLER anywhere in the answer would make the leader repeat the whole request forever.
+func TestOnlyTheRowThatIsAheadIsRefused(t *testing.T) {
+	for version := range int16(4) {
+		s := newScripted(t)
+		got := s.askWithRowAhead(version, events.AlterPartitionRow{Topic: "kept", ISR: []kafka.BrokerID{1, 3}})
+		if !slices.Equal(got, []kafka.ErrorCode{kafka.NoError, kafka.InvalidUpdateVersion, kafka.NoError}) {
+			t.Errorf("version %d: the answer is %v", version, got)
+		}
+		s.wantState("after the request", kept0, 1, 1, 3)
+	}
+}
+
+// Neither row is written, so no write is fenced. A deposed controller must still answer NOT_CONTROLLER, since after
+// INVALID_UPDATE_VERSION the leader would not ask its successor.
+func TestRoleIsCheckedIfAnyRowIsAhead(t *testing.T) {
+	for version := range int16(4) {
+		s := newScripted(t)
+		s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.ControllerEpoch, Data: []byte("7"), Version: zkserver.AnyVersion})
+		got := s.askWithRowAhead(version, events.AlterPartitionRow{Topic: "kept", LeaderEpoch: -1})
+		if !slices.Equal(got, []kafka.ErrorCode{kafka.NotController}) {
+			t.Errorf("version %d: the answer is %v", version, got)
+		}
 	}
 }
 

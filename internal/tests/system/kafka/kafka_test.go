@@ -48,7 +48,8 @@ func startKafka(t *testing.T, release, zk string, id int, more map[string]string
 	}
 	config, log4j := filepath.Join(dir, "server.properties"), filepath.Join(dir, "log4j.properties")
 	for file, content := range map[string]string{config: text.String(), log4j: "log4j.rootLogger=WARN, stderr\n" +
-		"log4j.logger.kafka.server=INFO\nlog4j.appender.stderr=org.apache.log4j.ConsoleAppender\nlog4j.appender.stderr.target=System.err\n" +
+		"log4j.logger.kafka.server=INFO\nlog4j.logger.kafka.cluster=INFO\n" +
+		"log4j.appender.stderr=org.apache.log4j.ConsoleAppender\nlog4j.appender.stderr.target=System.err\n" +
 		"log4j.appender.stderr.layout=org.apache.log4j.PatternLayout\nlog4j.appender.stderr.layout.ConversionPattern=[%d] %p %m (%c)%n\n"} {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
