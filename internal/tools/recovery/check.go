@@ -39,7 +39,7 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 		return nil, err
 	}
 	c := &Comparison{Brokers: d.brokers, Losses: []Loss{}, Problems: slices.Concat([]string{}, b.header.Warnings)}
-	var outdated []kafka.TopicPartition
+	var outdated, leaderless []kafka.TopicPartition
 	var absent, deleting []string
 	for _, t := range d.topics {
 		old, namesake := b.topic(t), b.cluster.Topic(t.name)
@@ -61,6 +61,9 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 				loss.Why = "the backup has an earlier topic of this name, with another id"
 			default:
 				loss.worstLeader(p, replicas, b.allowsUnclean(old))
+				if p.State.Status == zkmeta.Present && len(p.State.Payload.ISR) == 0 && !b.allowsUnclean(old) {
+					leaderless = append(leaderless, tp)
+				}
 				if slices.ContainsFunc(replicas, func(r replica) bool { return r.maxEpoch() > p.State.Payload.LeaderEpoch }) {
 					outdated = append(outdated, tp)
 				}
@@ -74,6 +77,7 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 	say(&c.Problems, len(unscanned) > 0, "there is no scan of %s, so records that are only there were not compared, and its replicas count as empty", humanize.Brokers(unscanned))
 	say(&c.Problems, len(absent) > 0, "topics would vanish: %s", humanize.List(absent))
 	say(&c.Problems, len(deleting) > 0, "topics would be deleted: %s", humanize.List(deleting))
+	say(&c.Problems, len(leaderless) > 0, `the ISR of %s would be empty, so there would be no leader until you run "elect unclean"`, humanize.List(leaderless))
 	say(&c.Problems, len(outdated) > 0, "the leader epochs of %s would go back, so replicas can diverge, followers can truncate the records of later epochs and then lead, "+
 		"and running clients ignore the new leaders", humanize.List(outdated))
 	say(&c.Problems, d.maxProducerID > b.producerIDs(), "the producer ids from %d to %d would be given out again, and producers that get them fail or lose records", b.producerIDs()+1, d.maxProducerID)

@@ -32,6 +32,7 @@ func TestCheck(t *testing.T) {
 		{"being deleted", same, oldTopic("1", deleting), "t-0 truncated 2..9", "topics would be deleted: t"},
 		{"deleted and created again", otherID, oldTopic("1", deleting), "t-0 truncated 2..9", "topics would be deleted: t"},
 		{"later elections", []string{"1,2 t-0 0..9 e5@0"}, oldTopic("1", nil), "", "the leader epochs of t-0 would go back, so replicas can diverge, followers can truncate"},
+		{"empty ISR", same, oldTopic("1", znodes{"/brokers/topics/t/partitions/0/state": `{"controller_epoch":1,"leader":-1,"leader_epoch":4,"isr":[]}`}), "", "the ISR of t-0 would be empty"},
 		{"later producers", same, oldTopic("1", znodes{zkpaths.ProducerIDBlock: ""}), "", "the producer ids from 0 to 7"},
 		{"missing scan", []string{"1 t-0 0..9 e4@0"}, oldTopic("1", nil), "", "there is no scan of broker 2"},
 	} {
