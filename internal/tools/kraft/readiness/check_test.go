@@ -201,6 +201,15 @@ func TestElectionWaitsForLostIDs(t *testing.T) {
 	}
 }
 
+func TestElectionUnderRunIsATakeover(t *testing.T) {
+	g := treetest.Healthy()
+	g.Controller(1000)
+	remedy := expect(t, g.Tree, Options{}, "error topic-without-id").Findings[0].Remedy[1]
+	if remedy.Run != "" || !strings.Contains(remedy.Do, "--take-over") {
+		t.Errorf("%+v", remedy)
+	}
+}
+
 func TestClusterWithoutTopicIDs(t *testing.T) {
 	f := expect(t, treetest.Healthy().Tree, Options{}, "error topic-without-id").Findings[0]
 	if f.Count != 2 || !strings.Contains(f.Remedy[1].Do, "2.8") {
