@@ -79,22 +79,8 @@ func (f *Preflight) read(ctx context.Context) error {
 		z.modern = features.Version >= 2 && features.Status == zkpaths.FeaturesEnabled
 	}
 	f.znodes = z
-	f.follow(brokers)
+	f.o.Brokers.update(brokers)
 	return nil
-}
-
-// follow sets the brokers to ask. An inquiry keeps the registration with which it began. So it first ends those whose
-// byHand has changed, as when /cluster/id has appeared.
-func (f *Preflight) follow(brokers []registration) {
-	q := f.o.Brokers
-	unchanged := slicesx.Filter(brokers, func(r registration) bool {
-		i := q.inquiryOf(r.Broker)
-		return i == nil || q.snapshot(i).byHand == r.byHand
-	})
-	if len(unchanged) < len(brokers) {
-		q.update(unchanged)
-	}
-	q.update(brokers)
 }
 
 // registrationReader watches the directory that is listed through it, and keeps the znodes that it has read.
