@@ -205,7 +205,7 @@ func (o *onCall) act(k course, failed ids) {
 	switch {
 	case k.sendsToAll():
 		return
-	case cut >= 0:
+	case cut >= 0 && !k.Question:
 		o.reconnect(k.When[cut].Brokers)
 	case len(k.Actions) == 0:
 		o.doInWords(k)

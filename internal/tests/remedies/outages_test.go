@@ -111,6 +111,9 @@ var namedOutages = []struct {
 	{"the last ISR member returns empty while its follower is down", plainOutage(outageFault{crashes, 'b'}, outageFault{returnsEmpty, 'a'}).with(func(n *outage) {
 		n.topics[0].config = twoInSync // new records would hide the loss
 	})},
+	{"a broker that is cut off would be elected uncleanly", plainOutage(outageFault{losesZooKeeper, 'b'}, outageFault{freezes, 'a'}).with(func(n *outage) {
+		n.topics[0].config = "unclean.leader.election.enable=true"
+	})},
 }
 
 // The sample runs each outage in one of the four ways to use doctor.
