@@ -18,7 +18,8 @@ import (
 const defaultPoll = 10 * time.Millisecond
 
 // updateUnknown lists the defaults for new topics that would be a guess. Kafka's own apply if all registrations so far
-// were written by hand, so that there is no broker to contradict them.
+// were written by hand, so that there is no broker to contradict them. Unlike a deletion, a request for a topic cannot
+// wait until those registrations have been asked.
 func (a *adoption) updateUnknown(brokers []brokerFacts) {
 	a.unknown = nil
 	if onlyByHand := len(brokers) > 0 && !a.sawProcess; onlyByHand {

@@ -569,6 +569,58 @@
     unclean orders
     expect-records orders 1 21
 
+- name: run-keeps-the-role-for-that-reason-while-the-intact-replica-is-down
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    set-brokers unclean.leader.election.enable=true 1
+    write 20
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    kill 2
+    pause 30
+    cut run 1
+    pause 90
+    expect-role run
+    mend run 1
+    pause 10
+    start 2
+    unclean orders
+    expect-records orders 1 21
+
+- name: run-keeps-the-role-for-that-reason-while-the-empty-broker-has-not-answered
+  virtual: true
+  kafka: 3.9.1
+  brokers: 2
+  guard: true
+  steps: |
+    topic orders 1,2
+    set-brokers unclean.leader.election.enable=true 1
+    write 20
+    kill 2
+    expect orders 1 1
+    kill 1
+    wipe 1
+    start 1 2
+    expect orders -1 none
+    kill 1
+    pause 30
+    cut run 1,2
+    start 1
+    pause 120
+    expect-role run
+    mend run 1,2
+    pause 10
+    unclean orders
+    expect-records orders 1 21
+
 - name: saves-all-when-the-disk-is-mounted-again
   kafka: 3.9.1
   brokers: 2
