@@ -83,6 +83,9 @@ func TestNextTermDoesNotElectTheLastMember(t *testing.T) {
 	s.failOver()
 	s.startInTurn(1)
 	s.wantState("in the next term", gone0, noLeader)
+	if remedy := s.remedyOf("state change failed"); !strings.Contains(remedy, "zkcontroller elect unclean") {
+		t.Errorf("the remedy is %q", remedy)
+	}
 }
 
 func TestLastMemberIsForgottenOnceAnotherHasLed(t *testing.T) {

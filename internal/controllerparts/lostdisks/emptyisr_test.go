@@ -87,3 +87,18 @@ func TestAnInheritedEmptyISRNeedsAnElectionUnlessNoReplicaHasRecords(t *testing.
 		t.Errorf("the remedy is %q", rows[0].Remedy)
 	}
 }
+
+func TestAPartitionThatStillNeedsTheGuardHasAReportOfItsOwn(t *testing.T) {
+	t.Parallel()
+	f := newFixture()
+	emptied := f.addPartition("t", 0, ids{1, 2}, none)
+	emptied.SetLastMember(1)
+	f.restartWithout(1, emptied, f.addPartition("t", 1, ids{1, 2}, none, 1))
+	rows := f.reportWaits(false)
+	wantProblems(t, rows, "election of t-0 waits", "election of t-1 waits")
+	for i, row := range rows {
+		if needsGuard := i == 1; strings.Contains(row.Remedy, "keep this controller running") != needsGuard {
+			t.Errorf("the remedy of the %s is %q", row.Subject, row.Remedy)
+		}
+	}
+}

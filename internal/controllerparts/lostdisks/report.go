@@ -80,6 +80,9 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 			continue
 		}
 		key := "missing " + r.TopicPartition.Topic + " " + w.Key()
+		if w.emptyISR {
+			key += " without ISR" // its remedy differs
+		}
 		if partitions[key] == nil {
 			keys, waits[key] = append(keys, key), w
 		}

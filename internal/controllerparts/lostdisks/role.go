@@ -17,7 +17,7 @@ import (
 // The guard ends with the role, so the controller must not give that up while the guard is needed. It is needed for a
 // partition with several replicas if nobody is known to lead it and a registered member of its ISR may be empty. A
 // successor would let that member lead, and the others would truncate their logs to match. An ISR that the guard has
-// emptied needs it no more.
+// emptied has no such member; package dedicated looks out for unclean elections there.
 
 // StateRead takes the read of a state znode, and remembers a leader that has registered again since that was written.
 // Only a failover finds one: within a term, the end of a registration ends its leaderships.

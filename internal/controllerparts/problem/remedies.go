@@ -43,6 +43,10 @@ func ownRemedy(bad *zkpaths.PayloadError) string {
 	return bad.Remedy
 }
 
+// EmptyISRRemedy is for a partition whose ISR an earlier controller has emptied.
+const EmptyISRRemedy = "start the partition's brokers on their disks, then run zkcontroller elect unclean for it, which elects the longest log; " +
+	"Kafka's own unclean election may choose an empty replica"
+
 // withoutOpenElection adapts a remedy that needs a new controller to the guard against lost disks. A broker could win the
 // election that follows the deletion of /controller, and a broker has no guard.
 func (r *Reporter) withoutOpenElection(p Problem) Problem {
