@@ -3,6 +3,7 @@ package doctor
 import (
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -57,7 +58,7 @@ func (c *check) addEmptied(ps []partition) {
 	}
 	var lost condition
 	if awaited != nil {
-		lost = disksLost("the records of "+anyOf(awaited)+" are gone for good", awaited, ps...)
+		lost = disksLost("the records of "+humanize.Brokers(awaited)+" are gone for good", awaited, ps...)
 	}
 	c.electUnclean(d, lost, ps)
 }

@@ -25,7 +25,7 @@ func TestAdviceForAnEmptyISR(t *testing.T) {
 		"the empty broker is that":      {13, ids{13, 11}, underKafka, []string{mount, elect}},
 		"run does not answer":           {1000, ids{13, 11}, func(a answers) { a.withhold(13, "two-0") }, []string{mount, elect}},
 		"a third replica is down":       {12, ids{13, 11, 15}, underKafka, []string{mount, "broker 15 can come back", elect}},
-		"the intact one is down":        {12, ids{13, 15}, underKafka, []string{mount, "broker 15 can come back", "of broker 13 or 15 are gone for good", elect}},
+		"the intact one is down":        {12, ids{13, 15}, underKafka, []string{mount, "broker 15 can come back", "of brokers 13 and 15 are gone for good", elect}},
 		"it is down under run":          {1000, ids{13, 15}, underRun, []string{mount, "broker 15 can come back", "all replicas are gone for good"}},
 		"the empty broker is down":      {12, ids{15, 11}, nil, []string{"broker 15 can come back", elect}},
 		"the disk is back":              {12, ids{13, 11}, nil, []string{"whichever has the longest log", elect}},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
@@ -111,7 +112,7 @@ func (r *rehearsal) judgeGuarded(p *partition, wiped, up []kafka.BrokerID) {
 }
 
 // checkEndOfGuard fails for the partitions that only the live controller's guard protects: a running member of the ISR has
-// no folder, and another replica may have records. A partition whose ISR the guard has emptied is safe under any controller.
+// no folder, and another replica may have records. If the guard has emptied the ISR, only an unclean election can choose that member.
 func (r *rehearsal) checkEndOfGuard() {
 	if !r.mayGuard() {
 		return
@@ -120,6 +121,7 @@ func (r *rehearsal) checkEndOfGuard() {
 	for tp, p := range leaderlessPartitions(r.cluster) {
 		if len(p.State.Payload.ISR) == 0 {
 			emptied = append(emptied, tp)
+			r.checkUncleanSuccessor(tp, p)
 		}
 		for _, id := range p.State.Payload.ISR {
 			if !r.folders.missing(id, tp) {
@@ -135,7 +137,24 @@ func (r *rehearsal) checkEndOfGuard() {
 	}
 }
 
-// failUnprotected reports that a controller without the guard can elect a member of the ISR that has no folder.
+// checkUncleanSuccessor fails if a broker, as the controller, would elect the first running replica of a partition
+// with an empty ISR, and that replica has no records.
+func (r *rehearsal) checkUncleanSuccessor(tp kafka.TopicPartition, p *zkmeta.Partition) {
+	first := slices.IndexFunc(p.Replicas, func(id kafka.BrokerID) bool { return r.cluster.Broker(id) != nil })
+	holders := r.folders.holders(p.Replicas, tp)
+	if first < 0 || len(holders) == 0 || slices.Contains(holders, p.Replicas[first]) {
+		return
+	}
+	settings := inforce.Settings{Cluster: r.cluster, Answers: r.answers}
+	for _, b := range r.cluster.Brokers {
+		if allowed, _ := kafka.ParseBool(settings.OfTopic(r.cluster.Topic(tp.Topic), b.ID, uncleanKey).Known()); allowed {
+			r.failUnprotected(tp, p.Replicas[first], holders)
+			return
+		}
+	}
+}
+
+// failUnprotected reports that a controller without the guard can elect a replica that has no folder.
 func (r *rehearsal) failUnprotected(tp kafka.TopicPartition, member kafka.BrokerID, holders []kafka.BrokerID) {
 	const handOver = `; until then keep this controller, or replace it only with another "run --take-over"`
 	erases := fmt.Sprintf("elects the empty replica on broker %d, which erases the records on %s", member, humanize.Brokers(holders))

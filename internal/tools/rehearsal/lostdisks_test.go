@@ -99,7 +99,9 @@ func TestFailoverEndsTheGuard(t *testing.T) {
 		options Options
 		want    []string
 	}{
-		"the ISR is empty":           {[]edit{underRun, state(log0, -1)}, asked(guards(true), intact, withheld(11)), nil},
+		"the ISR is empty": {[]edit{underRun, state(log0, -1)}, asked(guards(true), intact, withheld(11)), nil},
+		"and a broker allows unclean elections": {[]edit{underRun, state(log0, -1)}, asked(guards(true), intact, withheld(11), static(uncleanKey, "true", 13)),
+			[]string{erases, "warning settings-differ " + uncleanKey}},
 		"the intact one is in sync":  {[]edit{underRun, down12, state(log0, -1, 12)}, asked(guards(true), intact, withheld(11)), nil},
 		"the intact one is down":     {append(held, down12), asked(guards(true), intact, withheld(11)), []string{erases}},
 		"the guard has not answered": {append(held, down12), asked(intact, withheld(11)), []string{erases}},

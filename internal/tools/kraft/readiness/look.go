@@ -19,9 +19,10 @@ import (
 type look struct {
 	Options
 	*facts
-	running     []*File                     // what the brokers have answered
-	servers     []*File                     // Files, and running for the brokers without one
-	health      []report.Finding            // of doctor
+	running     []*File          // what the brokers have answered
+	servers     []*File          // Files, and running for the brokers without one
+	health      []report.Finding // of doctor
+	underRun    bool
 	healthAbout map[string][]report.Finding // the same, by each of their objects
 
 	names     []string // of all rules
@@ -43,7 +44,7 @@ func lookAt(ctx context.Context, src zkmeta.Source, o Options, health *doctor.Re
 	if err != nil {
 		return nil, err
 	}
-	l := &look{Options: o, facts: f, names: Names(), health: health.Findings, healthAbout: map[string][]report.Finding{},
+	l := &look{Options: o, facts: f, names: Names(), health: health.Findings, underRun: health.UnderRun, healthAbout: map[string][]report.Finding{},
 		explained: map[symptom]bool{}, ignored: map[symptom]bool{}, seen: map[symptom]bool{}}
 	if first != nil { // ACLs take most of the time, and do not change by themselves
 		l.earlier, l.access = first.seen, first.access

@@ -48,7 +48,7 @@ func (d draft) repair(condition, do string, commands ...string) draft {
 	}
 	if election := d.l.newElection(); election != "" && slices.Contains(commands, election) {
 		do += doctor.ElectionCaution(d.l.c)
-		if d.l.underRun() {
+		if d.l.underRun {
 			do += `; since the controller is "run", end with a takeover by another instance (run --take-over), ` +
 				"and do not delete /controller: a broker could be elected, which has no guard against lost disks"
 			commands = slices.DeleteFunc(commands, func(c string) bool { return c == election })
@@ -112,12 +112,6 @@ func (l *look) delete(path string, stat zkpaths.Stat) string {
 }
 
 func (l *look) print(path string) string { return l.command("zk", "get", "--raw", path) }
-
-// underRun reports whether a session that is no broker has /controller.
-func (l *look) underRun() bool {
-	node := l.c.Controller
-	return node.Status == zkmeta.Present && node.Stat.EphemeralOwner != 0 && l.c.Broker(node.Payload.Broker) == nil
-}
 
 // newElection returns "" if there is no ZooKeeper-mode controller to replace.
 func (l *look) newElection() string {
