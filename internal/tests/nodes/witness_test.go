@@ -134,8 +134,10 @@ func TestBrokerThatReachesZooKeeperIsAWitnessAtOnce(t *testing.T) {
 				r.zkLines[1].cut(true)
 				r.untilGone(1)
 				synctest.Wait()
-				// Not the state znode: broker 1 still fetches, so a leader of 0.10.2 may have added it again by now.
 				r.loggedOnce("wrote ISR", "cause:replica-offline", "isr:[2] leader:2")
+				if release != "0.10.2" { // broker 1 still fetches, so such a leader may have added it again by now
+					r.wantState("broker 1 is gone", 2, 2)
+				}
 				if waits := r.lines("no broker has shown"); len(waits) > 0 {
 					r.Errorf("the controller has waited: %q", waits)
 				}
