@@ -1,7 +1,6 @@
 package statemachine
 
 import (
-	"context"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -28,12 +27,4 @@ func (p *Partition) SetLastMember(id kafka.BrokerID) { p.lastISR = []kafka.Broke
 // leavesISREmpty reports whether r, a member of isr, is the last one, and is to leave all the same.
 func (r Replica) leavesISREmpty(isr []kafka.BrokerID) bool {
 	return len(isr) == 1 && slices.Contains(r.lastISR, r.Broker)
-}
-
-// EmptyISRs takes offline replicas out of the ISRs whose last members they are.
-func (sm *ReplicaStateMachine) EmptyISRs(ctx context.Context, rs []Replica) error {
-	for _, r := range rs {
-		r.SetLastMember(r.Broker) // before the write, whose answer may be lost
-	}
-	return sm.HandleLegalStateChanges(ctx, rs, OfflineReplica)
 }
