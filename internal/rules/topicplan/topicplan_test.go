@@ -141,3 +141,12 @@ func TestCollisionCheckDoesNotVisitAllTopicsOrSpellings(t *testing.T) {
 		t.Errorf("%d seeks, error %v", seeks, err)
 	}
 }
+
+func TestUnknownDefaultsWithoutBrokersBlameTheBrokers(t *testing.T) {
+	p := newPlanner()
+	p.Brokers, p.DefaultPartitions, p.DefaultReplication = nil, 0, 0
+	_, err := p.Topic(events.NewTopic{Name: "t", Partitions: -1, ReplicationFactor: -1})
+	if err == nil || !strings.Contains(err.Error(), "start the brokers") {
+		t.Errorf("the error is %v", err)
+	}
+}

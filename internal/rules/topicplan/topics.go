@@ -152,14 +152,16 @@ func (p *Planner) checkDefaults(partitions int32, factor int16) error {
 	lacksPartitions := partitions == -1 && p.DefaultPartitions == 0
 	lacksFactor := factor == -1 && p.DefaultReplication == 0
 	switch {
+	case !lacksPartitions && !lacksFactor:
+		return nil
+	case len(p.Brokers) == 0:
+		return apierror.New(kafka.InvalidReplicationFactor, "no broker is registered; start the brokers")
 	case lacksPartitions && lacksFactor:
 		return apierror.New(kafka.InvalidReplicationFactor, refusal, PartitionsKey+" and "+FactorKey, "number of partitions and replication factor", "values")
 	case lacksPartitions:
 		return apierror.New(kafka.InvalidPartitions, refusal, PartitionsKey, "number of partitions", "value")
-	case lacksFactor:
-		return apierror.New(kafka.InvalidReplicationFactor, refusal, FactorKey, "replication factor", "value")
 	}
-	return nil
+	return apierror.New(kafka.InvalidReplicationFactor, refusal, FactorKey, "replication factor", "value")
 }
 
 // checkSize runs before partitions are placed, so that a huge count costs nothing.
