@@ -68,6 +68,9 @@ func (r *rehearsal) judgeEmptyISR(p *partition, wiped []kafka.BrokerID) {
 	holders := r.folders.holders(p.before.Replicas, p.TopicPartition)
 	kept := kafka.Without(holders, wiped)
 	switch lost := kafka.Without(holders, kept); {
+	case len(lost) == 0 && len(kept) > 0:
+		r.warn("would-wait-for-records", p.String(), "its ISR is empty, so it would stay offline; a disk that is not mounted may have its longest log",
+			"if a disk of "+humanize.Brokers(wiped)+" is only unmounted, mount it and restart the broker instead; otherwise run elect unclean")
 	case len(lost) == 0:
 	case len(kept) == 0:
 		r.report.Destroys[p.String()] = Erased
