@@ -218,7 +218,7 @@ func (o *Owed) giveUp(r kafka.PartitionReplica, why string) {
 	if why == brokerWasDown || why == brokerIsDown {
 		// No request demotes such a leader. A LeaderAndIsr would, but on a replaced disk it would create an empty folder,
 		// which breaks a later topic of that name.
-		remedy = fmt.Sprintf("if broker %d was the leader, and has lost its ZooKeeper session without a restart, restart it now: "+
+		remedy = fmt.Sprintf("if broker %d led the partition when it lost its ZooKeeper session, and has kept running, restart it now: "+
 			"it still acknowledges records with acks=1, and those are being lost; %s", r.Broker, strayRemedy)
 	}
 	o.cfg.Problems.Report(problem.Warning("broker may keep a replica that a reassignment has removed", fields), problem.Problem{
