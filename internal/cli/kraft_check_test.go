@@ -134,20 +134,29 @@ func TestKRaftCheckAsksTheBrokers(t *testing.T) {
 }
 
 // cure passes the first remedy that writes to a shell, for each finding of that name,
-// and waits until the cluster is ready.
+// and waits until the cluster is ready. For a takeover, it deletes /controller.
 func (p *patient) cure(name string) {
 	isNamed := func(f report.Finding) bool { return f.Name == name }
+	zooKeeper := p.flags[slices.Index(p.flags, "--zookeeper")+1]
+	takeover := report.Command("zk", "delete", zkpaths.Controller, "--zookeeper", zooKeeper) + "\n"
 	script := ""
 	for _, f := range kraftCheckReport(p.t, p.flags...).Findings {
-		begun := false
+		begun, ending := false, ""
 		for _, step := range f.Remedy {
 			if !isNamed(f) || begun && step.Do != "" {
 				break
 			}
-			if step.Run != "" && !strings.HasPrefix(step.Do, "print") {
+			if strings.HasPrefix(step.Do, "print") {
+				continue
+			}
+			if strings.Contains(step.Do, "--take-over") {
+				begun, ending = true, takeover
+			}
+			if step.Run != "" {
 				script, begun = script+step.Run+"\n", true
 			}
 		}
+		script += ending
 	}
 	sh := testenv.Command(p.t.Context(), "sh", "-exc", script)
 	sh.Dir, sh.Env = p.dir, append(os.Environ(), "GORACE=atexit_sleep_ms=0")
