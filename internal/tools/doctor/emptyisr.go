@@ -1,10 +1,12 @@
 package doctor
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -42,23 +44,62 @@ func (c *check) mayBringRecords(p partition) ids {
 	})
 }
 
+// awaitedNewcomers returns those of mayBringRecords that a reassignment is adding. Such a replica may have been in sync,
+// but more likely it has never had a record.
+func (c *check) awaitedNewcomers(p partition) ids {
+	if !p.emptied() {
+		return nil
+	}
+	return kafka.Without(c.mayBringRecords(p), c.established(p))
+}
+
 // addEmptied adds the finding for partitions with an emptied ISR, whose replicas are in the same condition.
 func (c *check) addEmptied(ps []partition) {
-	awaited := c.mayBringRecords(ps[0])
-	d := c.addPartitions(ps, "no leader, and the ISR is empty; the guard against lost disks empties it if the last in-sync replica "+
-		"starts without its folder, so that no controller lets that replica erase the others").example(ps[0]).becauseOf(awaited)
+	awaited, newcomers := c.mayBringRecords(ps[0]), c.awaitedNewcomers(ps[0])
+	d := c.addPartitions(ps, "no leader, and the ISR is empty, as after a lost disk").example(ps[0]).becauseOf(awaited)
 	running, others := split(awaited, func(id kafka.BrokerID) bool {
 		return c.eligible.Registered(id) && c.answers.Broker(id).FailedLogDirs() == nil
 	})
-	all := slicesx.Map(running, func(id kafka.BrokerID) course { return mountAgain(id, ps) })
-	d.courses = slicesx.Map(append(all, c.revivals(others, ps)...), course.thenRerun)
+	// A broker that is down more likely has its records than one that runs without them.
+	d.courses = slicesx.Map(slices.Concat(c.bringBack(others, ps), mountEach(running, newcomers, ps)), course.thenRerun)
 	if c.candidates(ps[0]) == nil {
 		c.giveUpAllReplicas(d, ps)
 		return
 	}
 	var lost condition
 	if awaited != nil {
-		lost = disksLost("the records of "+humanize.Brokers(awaited)+" are gone for good", awaited, ps...)
+		records := "the records"
+		if len(newcomers) > 0 {
+			records = "any records"
+		}
+		lost = disksLost(records+" of "+humanize.Brokers(awaited)+" are gone for good", awaited, ps...)
 	}
 	c.electUnclean(d, lost, ps)
+	d.courses[len(d.courses)-1].open = true
+}
+
+// bringBack returns the revivals of some brokers. A start says why it is needed although other replicas run.
+func (c *check) bringBack(brokers ids, ps []partition) []course {
+	all := c.revivals(brokers, ps)
+	for i, k := range all {
+		if k.actions[0].kind == report.StartBroker && c.candidates(ps[0]) != nil {
+			all[i].do = fmt.Sprintf("turn to %s, which may have records of %s that the running replicas lack, and %s", anyOf(k.actions[0].brokers), listOf(ps), k.do)
+		}
+	}
+	return all
+}
+
+// mountEach returns a course for each running broker that lacks the records, with the newcomers last.
+// Only the reader knows whether such a disk still exists.
+func mountEach(running, newcomers ids, ps []partition) (all []course) {
+	added, established := split(running, func(id kafka.BrokerID) bool { return slices.Contains(newcomers, id) })
+	for _, id := range slices.Concat(established, added) {
+		k := mountAgain(id, ps)
+		k.open = true
+		if slices.Contains(added, id) {
+			k.when = disksKept(humanize.Broker(id)+", which a reassignment is only adding, had already copied the records to a disk that is now not mounted or not in log.dirs", ids{id}, ps...)
+		}
+		all = append(all, k)
+	}
+	return all
 }

@@ -24,9 +24,9 @@ func TestAdviceForAnEmptyISR(t *testing.T) {
 		"Kafka's controller":            {12, ids{13, 11}, underKafka, []string{mount, elect}},
 		"the empty broker is that":      {13, ids{13, 11}, underKafka, []string{mount, elect}},
 		"run does not answer":           {1000, ids{13, 11}, func(a answers) { a.withhold(13, "two-0") }, []string{mount, elect}},
-		"a third replica is down":       {12, ids{13, 11, 15}, underKafka, []string{mount, "broker 15 can come back", elect}},
-		"the intact one is down":        {12, ids{13, 15}, underKafka, []string{mount, "broker 15 can come back", "of brokers 13 and 15 are gone for good", elect}},
-		"it is down under run":          {1000, ids{13, 15}, underRun, []string{mount, "broker 15 can come back", "all replicas are gone for good"}},
+		"a third replica is down":       {12, ids{13, 11, 15}, underKafka, []string{"broker 15 can come back", mount, elect}},
+		"the intact one is down":        {12, ids{13, 15}, underKafka, []string{"broker 15 can come back", mount, "of brokers 13 and 15 are gone for good", elect}},
+		"it is down under run":          {1000, ids{13, 15}, underRun, []string{"broker 15 can come back", mount, "all replicas are gone for good"}},
 		"the empty broker is down":      {12, ids{15, 11}, nil, []string{"broker 15 can come back", elect}},
 		"the disk is back":              {12, ids{13, 11}, nil, []string{"whichever has the longest log", elect}},
 		"the disk is back, and is full": {12, ids{13, 11}, func(a answers) { a.fail(13, "two-0") }, []string{"repair /b", elect}},
@@ -90,4 +90,50 @@ func TestEmptyISRBesideALostReplicaList(t *testing.T) {
 	two(ids{11}, -1, nil)(g)
 	g.text("/brokers/topics/two", `{"version":1,"partitions":{"0":[]}}`)
 	expectText(t, mustCheck(t, g.Tree, o), "FIRST find out which brokers have folders of two-0", "!zk set /brokers/topics/two ")
+}
+
+// shortText returns the default report on one line.
+func shortText(t *testing.T, r *Report) string {
+	t.Helper()
+	return strings.Join(strings.Fields(printed(t, r, false)), " ")
+}
+
+func TestDefaultTextForAnEmptyISR(t *testing.T) {
+	const list, mount = "Do this for offline-partition (two-0). Take the first case that is true: - ", "If broker 13 still has its records"
+	adding12 := func(g tree) {
+		g.text("/brokers/topics/two", `{"version":2,"partitions":{"0":[11,12,13]},"adding_replicas":{"0":[12]},"removing_replicas":{"0":[13]}}`)
+	}
+	for name, c := range map[string]struct {
+		znodes func(tree)
+		want   []string // in this order
+	}{
+		"a replica is down": {two(ids{13, 11, 15}, -1, nil),
+			[]string{"Do this: start broker 15", "may have records of two-0 that the running replicas lack", "if broker 13 still has its records"}},
+		"the only other one is down": {two(ids{13, 15}, -1, nil), []string{"Do this: start broker 15"}},
+		"all replicas run": {two(ids{13, 11}, -1, nil),
+			[]string{"the ISR is empty, as after a lost disk; two-0 has", list + mount, "gone for good, elect broker 11", "only --all prints the commands"}},
+		"one is being added": {two(ids{11, 12, 13}, -1, nil, adding12),
+			[]string{list + mount, "If broker 12, which a reassignment is only adding, had already copied", "If any records of brokers 12 and 13 are gone"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g, o := healthy(), Options{}
+			g.Controller(1000)
+			answerScenario{znodes: c.znodes, brokers: func(a answers) {
+				a.guard()
+				a.withhold(13, "two-0")
+				a.endTwoAt(11, 100)
+				if name == "one is being added" {
+					a.store(12, "two-0", 0)
+				}
+			}}.stage(g, &o)
+			r := mustCheck(t, g.Tree, o)
+			rest := shortText(t, r)
+			for _, want := range c.want {
+				var found bool
+				if _, rest, found = strings.Cut(rest, want); !found {
+					t.Fatalf("want %q in its place:\n%s", want, printed(t, r, false))
+				}
+			}
+		})
+	}
 }

@@ -16,17 +16,20 @@ func (f *facts) hasController() bool {
 	return f.cluster.Controller.Status != zkmeta.Missing && !f.kraft()
 }
 
-// underRun reports whether the controller is "zkcontroller run". One with --register is not among the brokers either.
+// underRun reports whether the controller is "zkcontroller run", and has not said that it has no guard to lose.
+// One with --register is not among the brokers either.
 func (c *check) underRun() bool {
 	node := c.cluster.Controller
 	persistent := c.hasStats && node.Stat.EphemeralOwner == 0
 	if node.Status != zkmeta.Present || c.kraft() || persistent || !c.absent(node.Payload.Broker) {
 		return false
 	}
-	hasGuard := c.answers != nil && c.answers.GuardsLostDisks.Value
+	if c.answers != nil && c.answers.GuardsLostDisks.Known {
+		return c.answers.GuardsLostDisks.Value
+	}
 	b := c.brokers[node.Payload.Broker]
 	lostRegistration := b != nil && b.hasState // a broker whose znode somebody has deleted
-	return hasGuard || !lostRegistration
+	return !lostRegistration
 }
 
 // newElection returns the action after which a new controller reads everything again.
@@ -66,4 +69,22 @@ func (k course) takeoverWords() []string {
 		`since the controller is "run", the new one must take over from it: ` + when + "start another instance with --take-over, its own id and listeners, and otherwise the same settings",
 		`stop the old one only when the new one logs "ready", or a broker could be elected, which has no guard against lost disks`,
 	}
+}
+
+// takeoverReminder ends the commands that a takeover must follow, for a reader who pastes them and skips the words.
+// It has no character that is special to a shell which knows no comments.
+func (k course) takeoverReminder() string {
+	first := slices.IndexFunc(k.actions, func(a action) bool { return a.line != "" })
+	if first < 0 || !slices.ContainsFunc(k.actions[first:], func(a action) bool { return a.takeover }) {
+		return ""
+	}
+	return "# Not finished: now replace the controller as described above, with run --take-over"
+}
+
+// takeoverStillDue is for a finding that the commands of an earlier report leave behind until their takeover.
+func (c *check) takeoverStillDue() string {
+	if !c.underRun() {
+		return ""
+	}
+	return ". If you wrote it with commands from doctor, finish that step with its takeover (run --take-over)"
 }

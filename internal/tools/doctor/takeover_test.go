@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -99,6 +101,54 @@ func TestRoleIsLeftToTheBrokersOnlyIfThatErasesNothing(t *testing.T) {
 			if strings.Contains(leave, "not before") != c.waits || strings.Contains(replace, "not before") || !strings.Contains(replace, takesOver) {
 				t.Errorf("want a wait: %t\n%s", c.waits, printed(t, r, true))
 			}
+		})
+	}
+}
+
+func TestCommandsEndWithAReminderOfTheTakeover(t *testing.T) {
+	g := healthy()
+	two(ids{15}, -1, ids{15})(g)
+	if text := printed(t, mustCheck(t, g.Tree, Options{}), true); strings.Contains(text, "# ") {
+		t.Errorf("a reminder under Kafka's controller:\n%s", text)
+	}
+	g.Controller(1000)
+	r := mustCheck(t, g.Tree, Options{})
+	reminder := regexp.MustCompile(`zk set /brokers/topics/two/partitions/0/state .*\n +# [\w :,-]*--take-over\n`)
+	if text := printed(t, r, true); !reminder.MatchString(text) {
+		t.Errorf("no reminder after the last command:\n%s", text)
+	}
+	if text := printed(t, r, false); strings.Contains(text, "# ") {
+		t.Errorf("a reminder without commands:\n%s", text)
+	}
+}
+
+// The commands have given two-0 to broker 12, and the controller has not read that.
+func TestSkippedTakeoverIsNamed(t *testing.T) {
+	for controller, named := range map[kafka.BrokerID]bool{1000: true, 11: false} {
+		g, o := healthy(), Options{}
+		g.Controller(controller)
+		answerScenario{znodes: two(ids{12}, -1, ids{12}), brokers: func(a answers) { a.seeTwo(ids{15}, -1, ids{15}) }}.stage(g, &o)
+		text := shortText(t, mustCheck(t, g.Tree, o))
+		if !strings.Contains(text, "Do this for views-differ") || strings.Contains(text, "finish that step with its takeover") != named {
+			t.Errorf("controller %d: %s", controller, text)
+		}
+	}
+}
+
+func TestTakeoverDependsOnTheGuard(t *testing.T) {
+	for name, c := range map[string]struct {
+		guard brokermeta.Answer[bool]
+		want  []string
+	}{
+		"guard":     {brokermeta.Known(true), []string{takesOver, "!zk delete /controller"}},
+		"no guard":  {brokermeta.Known(false), []string{"zk delete /controller", "!--take-over"}},
+		"no answer": {brokermeta.Answer[bool]{}, []string{takesOver, "!zk delete /controller"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g, o := healthy(), Options{}
+			g.Controller(1000)
+			answerScenario{znodes: two(ids{15}, -1, ids{15}), brokers: func(a answers) { a.GuardsLostDisks = c.guard }}.stage(g, &o)
+			expectText(t, mustCheck(t, g.Tree, o), c.want...)
 		})
 	}
 }
