@@ -25,6 +25,7 @@ func (p *Planner) MorePartitions(req events.MorePartitions, existing []zkpaths.P
 			first = a.Replicas
 		}
 	}
+	missing := firstMissing(existing)
 	present, assign := int32(len(existing)), p.placeMore
 	switch {
 	case req.Count < present:
@@ -33,12 +34,26 @@ func (p *Planner) MorePartitions(req events.MorePartitions, existing []zkpaths.P
 		return nil, apierror.New(kafka.InvalidPartitions, "Topic already has %d partitions.", present)
 	case len(first) == 0:
 		return nil, apierror.New(kafka.UnknownServerError, "partition 0 of topic %q is missing, so the replication factor is not known", req.Topic)
+	case missing < present: // Kafka numbers the new partitions from the count, and so overwrites one that exists
+		return nil, apierror.New(kafka.InvalidPartitions, `partition %d of topic %q is missing, so a new one would replace an existing one; "zkcontroller doctor" shows the repair`, missing, req.Topic)
 	case req.Assignment != nil:
 		assign = p.takeAssignment
 	}
 	rows, err := assign(req, present, first)
 	p.partitions += len(rows)
 	return sorted(rows), err
+}
+
+// firstMissing returns the lowest number that no partition has.
+func firstMissing(existing []zkpaths.PartitionAssignment) (n int32) {
+	has := make(map[int32]bool, len(existing))
+	for _, a := range existing {
+		has[a.Partition] = true
+	}
+	for has[n] {
+		n++
+	}
+	return n
 }
 
 // placeMore continues the placement that gave partition 0 the replicas first.

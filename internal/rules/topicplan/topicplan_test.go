@@ -82,6 +82,9 @@ func (r row) grow(p *topicplan.Planner) ([]zkpaths.PartitionAssignment, error) {
 		existing = append(existing, zkpaths.PartitionAssignment{Partition: int32(i) + max(0, r.number(r.words["from"])),
 			ReplicaAssignment: kafka.ReplicaAssignment{Replicas: ids, Adding: slices.Concat(r.lists("adding")...)}})
 	}
+	if gap := r.number(r.words["without"]); gap >= 0 {
+		existing = slices.Delete(existing, int(gap), int(gap)+1)
+	}
 	return p.MorePartitions(events.MorePartitions{Topic: "t", Count: r.number(r.words["count"]), Assignment: r.lists("assign")}, existing)
 }
 
