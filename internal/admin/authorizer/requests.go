@@ -18,6 +18,18 @@ var errInvalidFilter = apierror.New(kafka.InvalidRequest, "the filter has an unk
 // Check returns the error for a client if an ACL must not be created.
 type Check = func(acls.Binding) error
 
+// PrefixedSince is the protocol version, and the release, from which brokers read prefixed patterns.
+var PrefixedSince = kafka.ProtocolVersion{Major: 2, IV: 1}
+
+// CheckPrefixed refuses a prefixed ACL if the node that who names has an older protocol version.
+func CheckPrefixed(acl acls.Binding, who string, version kafka.ProtocolVersion) error {
+	if acl.Prefixed && version.Less(PrefixedSince) {
+		return apierror.New(kafka.UnsupportedVersion, "Adding ACLs on prefixed resource patterns requires inter.broker.protocol.version of %v or greater, "+
+			"and %s has %v; use literal patterns", PrefixedSince, who, version)
+	}
+	return nil
+}
+
 // Answer answers a DescribeAcls, CreateAcls or DeleteAcls request that has been authorized.
 // If a is nil, the answer is SECURITY_DISABLED. check is called for each new ACL, and may be nil.
 func (a *Authorizer) Answer(ctx context.Context, req kmsg.Request, check Check) (kmsg.Response, error) {

@@ -5,17 +5,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/loadable"
 	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // A broker of Kafka stores only the ACLs that its own code knows, while ours knows those of Kafka 3.9. An older broker
 // that meets one of these ignores it, stops applying changes of ACLs, or does not start again.
-
-// prefixedSince is the protocol version, and the release, from which brokers read prefixed patterns.
-var prefixedSince = kafka.ProtocolVersion{Major: 2, IV: 1}
 
 // The first releases with the types and operations that Kafka 0.9 lacks. The protocol version does not matter here.
 var (
@@ -39,17 +38,18 @@ func (f *Preflight) CheckACL(acl acls.Binding) error {
 }
 
 func checkACL(acl acls.Binding, inForce kafka.ProtocolVersion, brokers []brokerFacts) error {
-	if acl.Prefixed && inForce.Less(prefixedSince) {
-		return refusePrefixed("the controller", inForce)
+	if err := authorizer.CheckPrefixed(acl, "the controller", inForce); err != nil {
+		return err
 	}
 	for _, b := range brokers {
 		// A controller that was elected before the brokers started may have a newer version than they.
-		version, err := kafka.ParseProtocolVersion(b.settings[versionKey])
-		if acl.Prefixed && err == nil && version.Less(prefixedSince) {
-			return refusePrefixed(humanize.Broker(b.ID), version)
+		if version, err := kafka.ParseProtocolVersion(b.settings[versionKey]); err == nil {
+			if err := authorizer.CheckPrefixed(acl, humanize.Broker(b.ID), version); err != nil {
+				return err
+			}
 		}
-		if acl.Prefixed && b.isOlderThan(prefixedSince) {
-			return refuseUnknown(b.ID, "pattern type PREFIXED", prefixedSince)
+		if acl.Prefixed && b.isOlderThan(authorizer.PrefixedSince) {
+			return refuseUnknown(b.ID, "pattern type PREFIXED", authorizer.PrefixedSince)
 		}
 		if since := typeSince[acl.Type]; b.isOlderThan(since) {
 			return refuseUnknown(b.ID, "resource type "+acl.Type.String(), since)
@@ -61,14 +61,9 @@ func checkACL(acl acls.Binding, inForce kafka.ProtocolVersion, brokers []brokerF
 	return nil
 }
 
-func refusePrefixed(who string, version kafka.ProtocolVersion) error {
-	return apierror.New(kafka.UnsupportedVersion, "Adding ACLs on prefixed resource patterns requires %s of %v or greater, and %s has %v; use literal patterns",
-		versionKey, prefixedSince, who, version)
-}
-
 func refuseUnknown(id kafka.BrokerID, what string, since kafka.ProtocolVersion) error {
 	return apierror.New(kafka.InvalidRequest, "Failed to create ACL: broker %d cannot read the %s; upgrade all brokers to Kafka %s or later first",
-		id, what, shortName(since))
+		id, what, loadable.ShortName(since))
 }
 
 // isOlderThan reports whether the broker is known to run a release before v.

@@ -204,10 +204,14 @@ func (e *Endpoint) alter(ctx context.Context, changes []ConfigChange, validateOn
 	errs := make([]error, len(changes))
 	var edits []ConfigEdit
 	var at []int // indexes into errs
+	whyNot := func(map[string]string) string { return "" }
+	if e.loadCheck != nil {
+		whyNot = e.loadCheck(ctx)
+	}
 	for i, c := range changes {
 		var keys *ConfigKeys
 		if keys, errs[i] = e.beginChange(c, validateOnly); keys != nil {
-			change := func(set map[string]string) (map[string]string, error) { return c.Apply(set, *keys) }
+			change := func(set map[string]string) (map[string]string, error) { return c.applyLoadable(set, *keys, whyNot) }
 			edits, at = append(edits, ConfigEdit{Topic: c.Name, Change: change}), append(at, i)
 		}
 	}
@@ -225,6 +229,23 @@ func (e *Endpoint) alter(ctx context.Context, changes []ConfigChange, validateOn
 		errs[at[i]] = err
 	}
 	return errs
+}
+
+// applyLoadable is Apply, but refuses a change after which a broker could not load the topic. A fault that the topic
+// has already does not block other changes.
+func (c ConfigChange) applyLoadable(set map[string]string, keys ConfigKeys, whyNot func(map[string]string) string) (map[string]string, error) {
+	if c.Type != kmsg.ConfigResourceTypeTopic {
+		return c.Apply(set, keys)
+	}
+	already := whyNot(set)
+	after, err := c.Apply(set, keys)
+	if err != nil {
+		return nil, err
+	}
+	if why := whyNot(after); why != "" && why != already {
+		return nil, apierror.New(kafka.InvalidConfig, "%s", why)
+	}
+	return after, nil
 }
 
 // beginChange returns the keys of a resource that ZooKeeper stores. It settles any other change itself.

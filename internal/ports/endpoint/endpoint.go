@@ -132,7 +132,7 @@ type Hooks struct {
 	Connect connector
 	// Unreplicated is called for a new topic that has one replica because its request left the factor to the default.
 	Unreplicated func(topic string)
-	// LoadCheck is called once for each CreateTopics.
+	// LoadCheck is called once for each request with which this node writes the configurations of topics.
 	LoadCheck loadCheck
 	// AwaitDefault is called before a topic is created that needs num.partitions or default.replication.factor. It waits
 	// while the controller has yet to learn that key's value, or until ctx ends.
@@ -143,7 +143,7 @@ type Hooks struct {
 	BrokersLackTopicIDs func() bool
 }
 
-// loadCheck returns a function that says why a broker cannot load a new topic's configuration, or "".
+// loadCheck returns a function that says why a broker cannot load a topic's configuration, or "".
 type loadCheck = func(context.Context) func(configs map[string]string) (why string)
 
 const (

@@ -52,3 +52,21 @@ func TestTopicsThatABrokerCannotLoadAreRefused(t *testing.T) {
 		})
 	}
 }
+
+func TestChangesThatABrokerCannotLoadAreRefused(t *testing.T) {
+	_, loop := small(t, nil)
+	hooks := &Hooks{LoadCheck: func(context.Context) func(map[string]string) string {
+		return func(configs map[string]string) string {
+			return map[string]string{"3.0": "too new"}[configs["message.format.version"]]
+		}
+	}}
+	e := newEndpoint(Options{ID: selfID, Listener: "PLAINTEXT", Loop: loop, Configs: newSmallConfigs(), Hooks: hooks})
+	for format, want := range map[string]kafka.ErrorCode{"3.0": kafka.InvalidConfig, "2.8": kafka.NoError} {
+		req := kmsg.NewPtrAlterConfigsRequest()
+		req.Resources = []kmsg.AlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
+			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: "message.format.version", Value: &format}}}}
+		if got := kafka.ErrorCode(answer[*kmsg.AlterConfigsResponse](t, e, req).Resources[0].ErrorCode); got != want {
+			t.Errorf("%s: got %v, want %v", format, got, want)
+		}
+	}
+}

@@ -8,12 +8,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/rules/loadable"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -32,6 +34,18 @@ func running(c *zkmeta.Cluster) []zkmeta.Broker {
 func (a ByZnode) ask(ctx context.Context, c *zkmeta.Cluster, brokers []zkmeta.Broker, parts brokermeta.Parts) *brokermeta.Cluster {
 	client := brokermeta.Client{Config: a.Login, Probe: true, Timeout: min(askTimeout, a.Timeout/2)}
 	return client.Ask(ctx, &zkmeta.Cluster{ClusterID: c.ClusterID, Brokers: brokers}, parts)
+}
+
+// kafkaBrokers returns a function whose first call asks the brokers for their releases. It leaves out those that cannot
+// be asked, since a host may reach only ZooKeeper.
+func (a ByZnode) kafkaBrokers(ctx context.Context) func() []loadable.Broker {
+	return sync.OnceValue(func() []loadable.Broker {
+		c, err := zkmeta.ReadWithoutTopics(ctx, a.Store)
+		if err != nil {
+			return nil
+		}
+		return a.ask(ctx, c, running(c), brokermeta.Settings).KafkaBrokers()
+	})
 }
 
 // whyUntold explains that a broker has not told one of its settings. b is nil if it was not asked.

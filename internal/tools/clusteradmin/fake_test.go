@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/security/clientconfig"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -34,6 +35,11 @@ type fakeKafka struct {
 	changes    int                            // requests for reassignments and elections
 
 	inherited map[kafka.BrokerID]map[string]string // by the topic, from these brokers' files
+
+	overQuota []int32 // the throttle times with which the next DeleteTopics are refused
+
+	described    []configEntry // added to each answer of DescribeConfigs
+	descriptions int           // such answers
 
 	topicsAt map[kafka.BrokerID]time.Time // until then these brokers list no topic, as after a start
 
@@ -113,7 +119,7 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 	switch r := resp.(type) {
 	case *kmsg.ApiVersionsResponse:
 		for key, version := range map[kmsg.Key]int16{kmsg.ApiVersions: 3, kmsg.Metadata: 9, kmsg.ListPartitionReassignments: 0, kmsg.AlterPartitionAssignments: 0,
-			kmsg.ElectLeaders: 2, kmsg.DescribeConfigs: 2, kmsg.IncrementalAlterConfigs: 1, kmsg.DescribeLogDirs: 1, kmsg.ListOffsets: 4} {
+			kmsg.DeleteTopics: 5, kmsg.ElectLeaders: 2, kmsg.DescribeConfigs: 2, kmsg.IncrementalAlterConfigs: 1, kmsg.DescribeLogDirs: 1, kmsg.ListOffsets: 4} {
 			r.ApiKeys = append(r.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key.Int16(), MaxVersion: version})
 		}
 	case *kmsg.MetadataResponse:
@@ -140,6 +146,12 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 				k.partitions[row.Partition] = Partition{Partition: row.Partition, Leader: target[0], Replicas: target, ISR: target}
 			}
 			r.Topics[0].Partitions = append(r.Topics[0].Partitions, kmsg.AlterPartitionAssignmentsResponseTopicPartition{Partition: row.Partition})
+		}
+	case *kmsg.DeleteTopicsResponse:
+		r.Topics = []kmsg.DeleteTopicsResponseTopic{{Topic: new("t")}}
+		if len(k.overQuota) > 0 {
+			r.Topics[0].ErrorCode = int16(apierror.ThrottlingQuotaExceeded)
+			r.ThrottleMillis, k.overQuota = k.overQuota[0], k.overQuota[1:]
 		}
 	case *kmsg.ListOffsetsResponse:
 		r.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "t"}}
@@ -177,6 +189,8 @@ func (k *fakeKafka) answer(id kafka.BrokerID, req kmsg.Request) kmsg.Response {
 				}
 				row.Configs = append(row.Configs, c)
 			}
+			k.descriptions++
+			row.Configs = append(row.Configs, k.described...)
 			for key, value := range k.inherited[id] {
 				row.Configs = append(row.Configs, configEntry{Name: key, Source: kmsg.ConfigSourceStaticBrokerConfig, Value: &value})
 			}
