@@ -5,8 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/admin/authorizer"
+	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/protocol/wire"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/security/acls"
 )
 
 // Any broker serves these requests. Only the controller changes passwords.
@@ -28,5 +31,7 @@ func (l *Listener) refuseToken(r *wire.Request, req kmsg.Request) {
 }
 
 func (l *Listener) answerACLs(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	return l.authorizer.Answer(ctx, req, nil)
+	return l.authorizer.Answer(ctx, req, func(acl acls.Binding) error {
+		return authorizer.CheckPrefixed(acl, humanize.Broker(l.node.ID()), l.node.Options().Version)
+	})
 }

@@ -83,24 +83,34 @@ func TestControllerSeesADynamicDemandForCertificates(t *testing.T) {
 	}
 }
 
-func TestControllerRefusesPrefixedACLsBeforeProtocol2(t *testing.T) {
+func TestPrefixedACLsAreRefusedBeforeProtocol2(t *testing.T) {
 	for version, want := range map[kafka.ProtocolVersion]kafka.ErrorCode{kafka.V1_1IV0: kafka.UnsupportedVersion, kafka.V2_1IV0: kafka.NoError} {
-		withRunRig(t, func(r runRig) {
-			c := r.startController(900, r.secured(nil), givenVersion(version))
-			r.untilReady(c, 0)
+		create := func(r runRig, at string) {
 			literal := kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: "pay",
 				ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:alice", Host: "*",
 				Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeDeny}
 			prefixed := literal
 			prefixed.ResourcePatternType = kmsg.ACLResourcePatternTypePrefixed
 			req := &kmsg.CreateACLsRequest{Version: 2, Creations: []kmsg.CreateACLsRequestCreation{prefixed, literal}}
-			rows := r.ask(nodenet.Address(c.Advertised()[0]), "admin", req).(*kmsg.CreateACLsResponse).Results
+			rows := r.ask(at, "admin", req).(*kmsg.CreateACLsResponse).Results
 			if kafka.ErrorCode(rows[0].ErrorCode) != want || rows[1].ErrorCode != 0 {
 				t.Errorf("%v: got %+v, want %v for the first alone", version, rows, want)
 			}
 			if stored := r.node(zkpaths.ExtendedACLs+"/prefixed/Topic/pay").Code == zkpaths.OK; stored != (want == kafka.NoError) {
 				t.Errorf("%v: the prefixed ACL is stored: %t", version, stored)
 			}
+		}
+		withRunRig(t, func(r runRig) {
+			c := r.startController(900, r.secured(nil), givenVersion(version))
+			r.untilReady(c, 0)
+			create(r, nodenet.Address(c.Advertised()[0]))
+		})
+		withRunRig(t, func(r runRig) {
+			plan := r.plan(1)
+			plan.Broker.Version = version
+			at := r.startBroker(plan, r.settings("node", nil))
+			r.until("the broker is registered", func() bool { return r.node(zkpaths.BrokerPath(1)).Data != nil })
+			create(r, at)
 		})
 	}
 }
