@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -22,25 +23,44 @@ type topicAnswer struct {
 	message *string
 }
 
+type throttledResponse interface {
+	kmsg.Response
+	kmsg.ThrottleResponse
+}
+
+// leastQuotaPause applies if a response over the quota names no throttle time.
+const leastQuotaPause = 100 * time.Millisecond
+
 // changeTopics sends the request that build returns for some topics. A quota on the controller refuses the topics
-// that exceed it and makes the client pause, so those are sent again as long as others get through.
-func changeTopics[R kmsg.Response](ctx context.Context, a ByRequest, names []string, build func(names []string) kmsg.Request, answers func(R) []topicAnswer) TopicErrors {
-	resp, doubt, err := askToChange[R](ctx, a, build(names))
-	if err != nil {
-		return failAll(names, err)
+// that exceed it and names a pause, after which those are sent again. If the pause would outlast the timeout, they keep
+// that refusal, which says that they are unchanged.
+func changeTopics[R throttledResponse](ctx context.Context, a ByRequest, names []string, build func(names []string) kmsg.Request, answers func(R) []topicAnswer) TopicErrors {
+	errs := TopicErrors{}
+	for {
+		resp, doubt, err := askToChange[R](ctx, a, build(names))
+		maps.Copy(errs, failAll(names, cmp.Or(err, errors.New("the response lacks the topic"))))
+		if err != nil {
+			return errs
+		}
+		for _, row := range answers(resp) {
+			errs[row.name] = doubt(topicError(answerError(resp, row.code, row.message)))
+		}
+		overQuota := slicesx.Filter(names, func(name string) bool { return errors.Is(errs[name], apierror.ThrottlingQuotaExceeded) })
+		if len(overQuota) == 0 {
+			return errs
+		}
+		if len(overQuota) < len(names) {
+			ctxtime.Renew(ctx)
+		}
+		millis, _ := resp.Throttle()
+		pause := max(time.Duration(millis)*time.Millisecond, leastQuotaPause)
+		deadline, limited := ctx.Deadline()
+		outlasts := limited && time.Until(deadline) < pause
+		if outlasts || ctxtime.Sleep(ctx, pause) != nil {
+			return errs
+		}
+		names = overQuota
 	}
-	errs := failAll(names, errors.New("the response lacks the topic"))
-	for _, row := range answers(resp) {
-		errs[row.name] = doubt(topicError(answerError(resp, row.code, row.message)))
-	}
-	overQuota := slicesx.Filter(names, func(name string) bool {
-		return errors.Is(errs[name], apierror.ThrottlingQuotaExceeded)
-	})
-	if len(overQuota) > 0 && len(overQuota) < len(names) {
-		ctxtime.Renew(ctx)
-		maps.Copy(errs, changeTopics(ctx, a, overQuota, build, answers))
-	}
-	return errs
 }
 
 func (a ByRequest) CreateTopics(ctx context.Context, names []string, t NewTopic) TopicErrors {
