@@ -14,6 +14,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -106,7 +107,7 @@ func (v *session) planGrow(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	if err := clusteradmin.ProtectInternal(name, clusteradmin.GrowthHarm); err != nil {
+	if err := internaltopic.Protect(name, internaltopic.GrowthHarm); err != nil {
 		return nil, fmt.Errorf("%w; choose another topic", err)
 	}
 	t, err := v.usableTopic(ctx, name)
@@ -147,7 +148,7 @@ func (v *session) planDelete(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	if err := clusteradmin.ProtectInternal(name, clusteradmin.DeletionHarm); err != nil {
+	if err := internaltopic.Protect(name, internaltopic.DeletionHarm); err != nil {
 		return nil, fmt.Errorf("%w; choose another topic", err)
 	}
 	if !v.DeletesTopics() {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
-	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -52,25 +51,6 @@ func (t Topic) Find(partition int32) (Partition, bool) {
 		return Partition{}, false
 	}
 	return t.Partitions[i], true
-}
-
-// Internal reports whether Kafka itself owns the topic.
-func (t Topic) Internal() bool {
-	return t.Name == "__consumer_offsets" || t.Name == "__transaction_state"
-}
-
-// What a change does to an internal topic.
-const (
-	DeletionHarm = "the committed offsets or transaction states in it would be lost"
-	GrowthHarm   = "with more partitions, restarted brokers would look for offsets or transactions in the wrong ones"
-)
-
-// ProtectInternal refuses a change that does the given harm to an internal topic.
-func ProtectInternal(topic, harm string) error {
-	if (Topic{Name: topic}).Internal() {
-		return errkind.Refused.Errorf("%s is one of Kafka's internal topics: %s", topic, harm)
-	}
-	return nil
 }
 
 // TopicIndex maps names to topics.

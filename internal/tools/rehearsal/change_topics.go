@@ -10,7 +10,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/apierror"
+	"github.com/zkcontroller/zkcontroller/internal/rules/loadable"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
+	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -33,10 +35,6 @@ type Alter struct {
 	MustHave     []string // keys of DeleteConfig whose absence is an error also through brokers
 }
 
-// coordinatorTopics says what Kafka keeps in its own topics. It finds an entry by
-// a hash modulo the number of partitions.
-var coordinatorTopics = map[string]string{kafka.OffsetsTopic: "committed offsets", "__transaction_state": "transaction states"}
-
 func (c Delete) rehearse(r *rehearsal) {
 	names := slicesx.Filter(slicesx.SortedSet(c.Topics), func(name string) bool { return !c.IfExists || r.cluster.Topic(name) != nil })
 	answers := r.deleteTopics(names)
@@ -44,12 +42,17 @@ func (c Delete) rehearse(r *rehearsal) {
 		if !r.answered(name, answers[name]) {
 			continue
 		}
-		if holds := coordinatorTopics[name]; holds != "" {
-			r.fail("internal-topic", name, "all "+holds+" would be lost", "")
-		}
+		r.failInternal(name, internaltopic.Protect(name, internaltopic.DeletionHarm))
 		if _, code := r.zk.Tree.Exists(zkserver.Who{}, zkpaths.TopicPath(name)); code != zkserver.NoNode {
 			r.fail("deletion-waits", name, "the deletion would not end: "+r.stuckDeletion(name).Why, "bring those brokers back, or move the replicas off them first")
 		}
+	}
+}
+
+// failInternal reports the refusal, if any, that the live command gives without --force.
+func (r *rehearsal) failInternal(topic string, refusal error) {
+	if refusal != nil {
+		r.fail("internal-topic", topic, refusal.Error(), "")
 	}
 }
 
@@ -98,8 +101,8 @@ func (c Alter) rehearse(r *rehearsal) {
 		if !r.answered(name, answer) {
 			continue
 		}
-		if holds := coordinatorTopics[name]; holds != "" && c.Partitions != 0 {
-			r.fail("internal-topic", name, "brokers would look for "+holds+" in the wrong partitions after their next restart", "")
+		if c.Partitions != 0 {
+			r.failInternal(name, internaltopic.Protect(name, internaltopic.GrowthHarm))
 		}
 		for _, p := range r.state().Topic(name).Partitions() {
 			if !p.HasLeadership && r.cluster.Partition(p.TopicPartition) == nil {
@@ -170,7 +173,11 @@ func (c Alter) configure(r *rehearsal, t *statemachine.Topic) error {
 			}
 			delete(config, key)
 		}
+		if why := loadable.WhyNot(r.answers.KafkaBrokers, have, config); why != "" {
+			return nil, apierror.New(kafka.InvalidConfig, "%s", why)
+		}
 		r.configs[t.Name] = config
+		r.failInternal(t.Name, internaltopic.ProtectRecords(t.Name, have, config))
 		r.checkRetention(t, have, config)
 		for p, spare := range spareBefore {
 			r.checkSpare(p, spare)

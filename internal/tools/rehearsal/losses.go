@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -46,7 +46,7 @@ func (r *Report) losses() string {
 // old ones. A key that a topic does not set has the brokers' value, which can be any.
 func (r *rehearsal) checkRetention(t *statemachine.Topic, before, after map[string]string) {
 	for _, key := range []string{"retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms", "cleanup.policy"} {
-		keepsAll := noLowerLimit
+		keepsAll := retention.NoLowerLimit
 		if key == "cleanup.policy" {
 			keepsAll = noNewPolicy
 		}
@@ -60,16 +60,6 @@ func (r *rehearsal) checkRetention(t *statemachine.Topic, before, after map[stri
 			r.report.Destroys[p.TopicPartition.String()] = Expired
 		}
 	}
-}
-
-// noLowerLimit compares two limits. A negative one means none.
-func noLowerLimit(was, is string) bool {
-	next, err := strconv.ParseInt(is, 10, 64)
-	if err != nil || next < 0 {
-		return err == nil
-	}
-	old, err := strconv.ParseInt(was, 10, 64)
-	return err == nil && old >= 0 && old <= next
 }
 
 func noNewPolicy(was, is string) bool {

@@ -30,7 +30,9 @@ func TestHiddenHarm(t *testing.T) {
 		"source stopped":        {[]edit{moving}, Stop{ids{11}}, ""},
 		"bad entry at failover": {[]edit{set(zkpaths.ReassignPartitions, strings.Replace(requested, "14", "13", 1))}, Restart{ids{11}}, "warning differs-from-kafka pay-0"},
 		"offsets deleted":       {offsets, Delete{Topics: []string{kafka.OffsetsTopic}}, "error internal-topic __consumer_offsets: lost"},
-		"offsets grown":         {offsets, Alter{Topics: []string{kafka.OffsetsTopic}, Partitions: 2}, "error internal-topic __consumer_offsets: wrong partitions"},
+		"offsets grown":         {offsets, Alter{Topics: []string{kafka.OffsetsTopic}, Partitions: 2}, "error internal-topic __consumer_offsets: wrong ones"},
+		"offsets expire": {append(offsets, configured("topics/"+kafka.OffsetsTopic, "cleanup.policy", "compact")), Alter{Topics: []string{kafka.OffsetsTopic}, DeleteConfig: []string{"cleanup.policy"}},
+			"error internal-topic __consumer_offsets: retention deletes|warning shorter-retention __consumer_offsets"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			found(t, run(t, given(c.given...), c.change, Options{}), strings.FieldsFunc(c.want, func(r rune) bool { return r == '|' })...)

@@ -45,7 +45,7 @@ const unlimited = "-1"
 func Suspend(topic string, config map[string]string) map[string]string {
 	safe := map[string]string{}
 	maps.Copy(safe, config)
-	if topic == kafka.OffsetsTopic || topic == kafka.TransactionTopic {
+	if ofCoordinators(topic) {
 		safe[Policy] = "compact" // their coordinators need only the last record of each key
 		return safe
 	}
@@ -54,6 +54,10 @@ func Suspend(topic string, config map[string]string) map[string]string {
 		safe[LocalTime], safe[LocalSize] = unlimited, unlimited
 	}
 	return safe
+}
+
+func ofCoordinators(topic string) bool {
+	return topic == kafka.OffsetsTopic || topic == kafka.TransactionTopic
 }
 
 // Tiered reports whether config turns tiered storage on.
@@ -65,7 +69,7 @@ func Tiered(config map[string]string) bool {
 // Flags returns the flags of "topics alter" that undo Suspend, or none if there is nothing to undo.
 // They belong in one command, since Kafka checks the keys against each other.
 func Flags(topic string, config map[string]string) (flags []string) {
-	if topic == RemoteMetadataTopic { // it must keep everything
+	if topic == RemoteMetadataTopic || ofCoordinators(topic) { // retention must never delete their records
 		return nil
 	}
 	safe := Suspend(topic, config)

@@ -8,7 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -44,7 +44,7 @@ func (c *Change) protect(ctx context.Context) error {
 	case c.Before == nil && path.Dir(c.Path) == zkpaths.BrokerIDs:
 		return refuse(c.Path, "invalid-broker-id: Kafka's controller would stop noticing broker changes; --force creates it")
 	case c.Before == nil && path.Dir(c.Path) == zkpaths.DeleteTopics:
-		if err := clusteradmin.ProtectInternal(path.Base(c.Path), clusteradmin.DeletionHarm); err != nil {
+		if err := internaltopic.Protect(path.Base(c.Path), internaltopic.DeletionHarm); err != nil {
 			return refuse(c.Path, "%v; --force creates it", err)
 		}
 	}

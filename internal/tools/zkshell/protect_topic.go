@@ -19,7 +19,7 @@ func (c *Change) protectTopic(ctx context.Context) error {
 		return c.protectAssignment(ctx, name)
 	}
 	if c.request.Op != zkpaths.Delete {
-		return nil
+		return c.protectInternalRecords()
 	}
 	if path.Dir(c.Path) == zkpaths.ConfigTopics {
 		n, err := lookUp(ctx, c.store, zkpaths.Exists, zkpaths.TopicPath(path.Base(c.Path)))
@@ -48,6 +48,9 @@ func (c *Change) protectAssignment(ctx context.Context, name string) error {
 	if tp, why := newContradiction(name, before, after); why != "" && damaged == nil {
 		return refuse(c.Path, `the reassignment of %s would contradict itself (%s), and Kafka's next controller could delete replicas or fail; `+
 			`use "zkcontroller reassign cancel", or empty adding_replicas and removing_replicas too; --force writes it`, tp, why)
+	}
+	if err := c.protectInternalCount(ctx, name, before, after); err != nil {
+		return err
 	}
 	leaders, err := c.liveLeaders(ctx, name)
 	if err != nil {

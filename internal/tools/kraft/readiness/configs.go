@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/password"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -64,7 +65,7 @@ func (l *look) addMalformed(c config) {
 	case zkmeta.HasUnquoted(c.Data): // ZooKeeper has lost data, or the damage is newer than doctor's check
 		d.repair("", "ask doctor for the repair", l.command("doctor"))
 	default:
-		d.repairByHand(c.Path).repair("its settings are not needed", "empty it", l.set(c.Path, c.Stat, string(zkpaths.EncodeConfig(nil))))
+		d.repairByHand(c.Path).repair("its settings are not needed", "empty it", l.set(c.Path, c.Stat, string(zkpaths.EncodeConfig(internaltopic.LeastConfig(c.Path)))))
 	}
 }
 

@@ -1,0 +1,62 @@
+package zkshell
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
+	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+// protectInternalCount refuses more partitions for an internal topic. Filling a gap is a repair, and so is putting
+// back a partition whose state znode exists.
+func (c *Change) protectInternalCount(ctx context.Context, topic string, before, after zkpaths.Topic) error {
+	refusal := internaltopic.Protect(topic, internaltopic.GrowthHarm)
+	if refusal == nil {
+		return nil
+	}
+	last := int32(-1)
+	for _, p := range before.Partitions {
+		last = max(last, p.Partition)
+	}
+	var reads []zkpaths.Read
+	for _, p := range after.Partitions {
+		if p.Partition > last {
+			state := zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: topic, Partition: p.Partition})
+			reads = append(reads, zkpaths.Read{Op: zkpaths.Exists, Path: state})
+		}
+	}
+	states, err := c.store.Read(ctx, reads)
+	if err != nil {
+		return fmt.Errorf("read below %s: %w", c.Path, err)
+	}
+	if slices.ContainsFunc(states, func(n zkpaths.Node) bool { return n.Code == zkpaths.NoNode }) {
+		return refuse(c.Path, "%v; --force writes it", refusal)
+	}
+	return nil
+}
+
+// protectInternalRecords refuses a configuration that lets retention delete the records of an internal topic.
+func (c *Change) protectInternalRecords() error {
+	if path.Dir(c.Path) != zkpaths.ConfigTopics || c.request.Op == zkpaths.CreateSequential {
+		return nil
+	}
+	after, err := zkpaths.DecodeConfig(c.Path, c.request.Data)
+	if err != nil {
+		return err
+	}
+	// If the znode is missing or damaged, running brokers still have the policy with which Kafka creates the topic.
+	before := internaltopic.LeastConfig(c.Path)
+	if c.Before != nil {
+		if stored, err := zkpaths.DecodeConfig(c.Path, c.seen[0].Data); err == nil {
+			before = stored
+		}
+	}
+	if err := internaltopic.ProtectRecords(path.Base(c.Path), before, after); err != nil {
+		return refuse(c.Path, "%v; --force writes it", err)
+	}
+	return nil
+}
