@@ -17,6 +17,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/config"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 )
 
@@ -87,8 +88,11 @@ func usesDevCredentials(c *config.Config, used Address) bool {
 	})
 }
 
-// compareClusters only warns if an address does not answer: the tools are needed most
-// when the brokers are down.
+// Irreversible annotates a command that must not act on the cluster of a variable that may be left over.
+const Irreversible = "irreversible"
+
+// compareClusters only warns if an address does not answer, unless the command is Irreversible: the tools are needed
+// most when the brokers are down.
 func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration, p Patience, used, other Address) error {
 	timeout /= 6
 	var x, y clusteradmin.Identity
@@ -103,7 +107,14 @@ func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration
 	if err := cmd.Context().Err(); err != nil {
 		return err
 	}
-	if err := cmp.Or(otherErr, usedErr); err != nil {
+	_, irreversible := cmd.Annotations[Irreversible]
+	mustChoose := irreversible && used.rank == rankVariable && other.rank <= rankVariable
+	if mustChoose && usedErr != nil && otherErr != nil {
+		return errkind.Unreachable.Errorf("neither %v nor %v answers: %w", used, other, usedErr)
+	}
+	if err := cmp.Or(otherErr, usedErr); err != nil && mustChoose {
+		return UsageError("cannot tell whether %v and %v are the same cluster: %v; nothing was changed: choose one with --zookeeper or --bootstrap-server", used, other, err)
+	} else if err != nil {
 		report.PrintLine(cmd.ErrOrStderr(), fmt.Sprintf("warning: using %v; cannot tell whether %v is the same cluster: %v", used, other, err))
 	} else if why := difference(used, other, x, y); why != "" {
 		if used.ZooKeeper || other.ZooKeeper {
