@@ -19,8 +19,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
-// BenchmarkRecoverScan compares a scan of 100 partitions of 200 records with one of ten times the records,
-// and one of ten times the partitions.
+// BenchmarkRecoverScan compares a scan with --verify=false of 100 partitions of 200 records with one of ten times
+// the records, and one of ten times the partitions.
 func BenchmarkRecoverScan(b *testing.B) {
 	for _, end := range []string{"shutdown", "kill"} {
 		b.Run(end, func(b *testing.B) {

@@ -38,7 +38,7 @@ func recoverScanCommand() *cobra.Command {
 		Example: `  zkcontroller recover scan /data/1/kafka /data/2/kafka > broker-1.json`,
 	}
 	var o logscan.Options
-	cmd.Flags().BoolVar(&o.Verify, "verify", false, "read all records that were not flushed; use it if the machine crashed or lost power")
+	cmd.Flags().BoolVar(&o.Verify, "verify", true, "read the segments that were not flushed, as a starting broker does; false misses what a power failure has damaged")
 	cmd.RunE = func(cmd *cobra.Command, dirs []string) error {
 		stderr, shown := cmd.ErrOrStderr(), time.Now()
 		o.Progress = func(dir string, done, total int) {
@@ -64,7 +64,7 @@ func recoverScanCommand() *cobra.Command {
 		report.PrintLine(stderr, fmt.Sprintf("Scanned %s of broker %d in %s.", humanize.Counted(len(s.Replicas), "replica"), s.Broker,
 			strings.Join(s.LogDirs, ", ")))
 		if s.Unverified > 0 {
-			fmt.Fprint(stderr, report.Wrap("", "", "The broker did not shut down cleanly. If its machine crashed or lost power, scan again with --verify: "+
+			fmt.Fprint(stderr, report.Wrap("", "", "The broker did not shut down cleanly. If its machine crashed or lost power, scan again without --verify=false: "+
 				humanize.Counted(s.Unverified, "replica")+" may end earlier than this scan says."))
 		}
 		if !filelock.Supported {

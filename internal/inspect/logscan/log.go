@@ -84,7 +84,7 @@ func (s *scanner) readSegments(segments []segment, r *Replica, c checkpoints) er
 	r.StartRaised = r.Start > segments[0].base
 	r.Start = max(r.Start, segments[0].base)
 	from := len(segments) - 1
-	for s.Verify && from > 0 && segments[from].base > c.flushed {
+	for s.verifying && from > 0 && segments[from].base > c.flushed {
 		from--
 	}
 	var t tail

@@ -78,6 +78,20 @@ func TestReadsOnlyTheTail(t *testing.T) {
 	}
 }
 
+// Kafka does not recover the logs of such a directory, so it does not cut them either.
+func TestCleanShutdownIsNotVerified(t *testing.T) {
+	head, last := batch(0, 1, "a")+strings.Repeat("\x00", 100), batch(50, 2, "b")
+	killed := files{file(0, "log"): head + last, file(0, "index"): indexEntry(50, len(head)), commitlog.RecoveryPointFile: checkpoint(51)}
+	dir := killed.write(t, t.TempDir())
+	if r := only(t, dir, Options{Verify: true}); r.End != 1 || r.Damage == "" {
+		t.Errorf("after a kill: %+v", r)
+	}
+	files{cleanShutdownFile: ""}.write(t, dir)
+	if r := only(t, dir, Options{Verify: true}); r.End != 51 || r.Damage != "" {
+		t.Errorf("after a clean shutdown: %+v", r)
+	}
+}
+
 // The last batches are found whatever the index has, and across segments.
 func TestLastBatches(t *testing.T) {
 	const count, perSegment = 100, 45

@@ -23,7 +23,7 @@ import (
 // Options configures Read.
 type Options struct {
 	// Verify also checks every batch that the broker had not yet flushed. After a power failure the
-	// broker may cut its log anywhere among those.
+	// broker may cut its log anywhere among those. Like Kafka, it trusts a directory that was shut down cleanly.
 	Verify   bool
 	Progress func(dir string, done, total int) // counts folders; may be nil
 }
@@ -70,6 +70,7 @@ type scanner struct {
 	found map[kafka.TopicPartition]string // the directory of each replica
 	chunk []byte                          // a buffer
 
+	verifying   bool    // Verify applies to the directory that is being read
 	pointsSaved []int64 // for each directory; see recoveryPointsSaved
 }
 
@@ -110,6 +111,9 @@ func (s *scanner) identify(dir string) error {
 	}
 }
 
+// cleanShutdownFile is Kafka's mark that it has flushed all logs of a directory.
+const cleanShutdownFile = ".kafka_cleanshutdown"
+
 // setAside matches the names that Kafka gives to folders that are no longer or not yet replicas.
 var setAside = regexp.MustCompile(`^(.+)-\d+\.[^.]+-(delete|future|stray)$`)
 
@@ -128,6 +132,8 @@ func (s *scanner) readDir(ctx context.Context, dir string, nth int) error {
 	}
 	listed := modified(filepath.Join(dir, commitlog.HighWatermarkFile))
 	s.LastActive = max(s.LastActive, listed)
+	clean := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == cleanShutdownFile })
+	s.verifying = s.Verify && !clean
 	for i, e := range entries {
 		if err := context.Cause(ctx); err != nil {
 			return err

@@ -50,7 +50,7 @@ func (s *scanner) readTail(seg segment, nth int, t *tail) error {
 	defer f.Close()
 	t.end = max(t.end, seg.base)
 	var position int64
-	if !s.Verify {
+	if !s.verifying {
 		position = seg.lastIndexed(seg.size, func(position int64) (entry, bool, error) { return s.readEntry(f, position, seg.size) })
 	}
 	if position > 0 { // the batches before it were skipped

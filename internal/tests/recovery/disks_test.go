@@ -74,7 +74,7 @@ func (h *history) scan(dir string, f formats) (files []string) {
 			h.must(os.CopyFS(logDir, os.DirFS(h.logDir(id))))
 			h.convertAll(id, logDir, f)
 		}
-		scan, err := logscan.Read(h.t.Context(), []string{logDir}, logscan.Options{})
+		scan, err := logscan.Read(h.t.Context(), []string{logDir}, logscan.Options{Verify: true})
 		h.must(err)
 		h.must(os.Remove(points))
 		for _, r := range scan.Replicas {
@@ -92,7 +92,7 @@ func (h *history) scan(dir string, f formats) (files []string) {
 // convertAll rewrites the copy of a broker's log directory. Only the cleaner's checkpoint, which Kafka writes
 // and emulated brokers do not, shows that old messages were compacted.
 func (h *history) convertAll(id kafka.BrokerID, copied string, f formats) {
-	original, err := logscan.Read(h.t.Context(), []string{h.logDir(id)}, logscan.Options{})
+	original, err := logscan.Read(h.t.Context(), []string{h.logDir(id)}, logscan.Options{Verify: true})
 	h.must(err)
 	cleaned := map[kafka.TopicPartition]int64{}
 	for _, r := range original.Replicas {

@@ -59,7 +59,7 @@ func (c *trial) scan(id kafka.BrokerID, name string) bool {
 	if copies == nil {
 		return false
 	}
-	scan, err := logscan.Read(c.t.Context(), copies, logscan.Options{})
+	scan, err := logscan.Read(c.t.Context(), copies, logscan.Options{Verify: true})
 	c.must(err)
 	scan.ClusterID = "" // a broker that was down has not seen a new one
 	data, err := json.Marshal(scan)
