@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,9 @@ const maxKeys = 10_000
 
 // maxKeyLength is in bytes, and more than ten times the length of Kafka's longest key.
 const maxKeyLength = 1000
+
+// maxValueBytes limits all values together like the file, since a short alias can repeat a long value.
+const maxValueBytes = int(userfile.Settings)
 
 var errTooManyKeys = fmt.Errorf("it has more than %d keys; give --config a YAML file or server.properties", maxKeys)
 
@@ -83,27 +87,27 @@ func readYAML(data []byte) (map[string]string, error) {
 }
 
 func decodeYAML(data []byte) (map[string]string, error) {
-	values := map[string]string{}
+	out := flattened{values: map[string]string{}}
 	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var document yaml.Node
 		err := decoder.Decode(&document)
 		if errors.Is(err, io.EOF) {
-			return values, nil
+			return out.values, nil
 		}
-		if len(values)+countKeys(&document) > maxKeys {
+		if len(out.values)+countKeys(&document) > maxKeys {
 			return nil, errTooManyKeys
 		}
 		if err != nil {
 			return nil, syntaxError{err}
 		}
-		if err := checkRepeats(&document); err != nil {
+		if err := cmp.Or(checkComments(&document), checkRepeats(&document)); err != nil {
 			return nil, err
 		}
 		// A full decoding refuses aliases that contain themselves, which flatten would follow forever.
 		if err := document.Decode(new(map[string]any)); err != nil {
 			return nil, syntaxError{err}
 		}
-		if err := flatten(values, "", &document); err != nil {
+		if err := out.flatten("", &document); err != nil {
 			return nil, err
 		}
 	}
@@ -117,6 +121,22 @@ func countKeys(node *yaml.Node) (n int) {
 		n += countKeys(child)
 	}
 	return n
+}
+
+// checkComments refuses a key that begins with a comment of JavaScript, which YAML takes for a part of the key.
+// A key in quotes is meant: "//" is a common way to put a remark into JSON.
+func checkComments(node *yaml.Node) error {
+	for i, child := range node.Content {
+		plainKey := node.Kind == yaml.MappingNode && i%2 == 0 && child.Style == 0
+		comment := strings.HasPrefix(child.Value, "/*") || strings.HasPrefix(child.Value, "//")
+		if plainKey && comment {
+			return commentError(child.Line)
+		}
+		if err := checkComments(child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkRepeats refuses a map that has a key twice. The library would too, but it makes an error for
@@ -142,8 +162,14 @@ func checkRepeats(node *yaml.Node) error {
 	return nil
 }
 
+// flattened collects the keys and values of a YAML file.
+type flattened struct {
+	values map[string]string
+	size   int // of all values, in bytes
+}
+
 // flatten joins nested names with dots, so that broker: {id: 1} and "broker.id": 1 say the same.
-func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
+func (out *flattened) flatten(prefix string, mapping *yaml.Node) error {
 	var entries map[string]yaml.Node
 	if err := mapping.Decode(&entries); err != nil {
 		return syntaxError{err}
@@ -157,20 +183,26 @@ func flatten(out map[string]string, prefix string, mapping *yaml.Node) error {
 			return fmt.Errorf("line %d: the value of %s begins with a character that has a meaning in YAML; put it in single quotes", entry.Line, printableKey(key))
 		}
 		if node.Kind == yaml.MappingNode {
-			if err := flatten(out, key+".", node); err != nil {
+			if err := out.flatten(key+".", node); err != nil {
 				return err
 			}
 			continue
 		}
-		if _, twice := out[key]; twice {
+		if _, twice := out.values[key]; twice {
 			return fmt.Errorf("line %d: %s is given twice; keep one", entry.Line, printableKey(key))
 		}
-		text, ok := textOf(node)
+		texts, ok := textsOf(node)
 		if !ok {
 			return fmt.Errorf("line %d: %s has a list or a map inside a list; give plain values", entry.Line, printableKey(key))
 		}
-		out[key] = text
-		if len(out) > maxKeys { // countKeys does not follow aliases
+		for _, text := range texts { // before joining them takes the memory
+			out.size += len(text) + len(",")
+			if out.size > maxValueBytes {
+				return fmt.Errorf("line %d: with their aliases expanded, the values exceed %d MiB; use fewer aliases", entry.Line, maxValueBytes>>20)
+			}
+		}
+		out.values[key] = strings.Join(texts, ",")
+		if len(out.values) > maxKeys { // countKeys does not follow aliases
 			return errTooManyKeys
 		}
 	}
@@ -188,9 +220,8 @@ func losesText(key string, node *yaml.Node) bool {
 		k.Secret() && (node.Kind == yaml.MappingNode || node.Style&yaml.FlowStyle != 0)
 }
 
-// textOf returns a scalar as written, since 2.10 and 0012 are not numbers to
-// Kafka, and a list of scalars joined by commas.
-func textOf(node *yaml.Node) (string, bool) {
+// textsOf returns a scalar, or the scalars of a list, as written, since 2.10 and 0012 are not numbers to Kafka.
+func textsOf(node *yaml.Node) ([]string, bool) {
 	items := []*yaml.Node{node}
 	if node.Kind == yaml.SequenceNode {
 		items = node.Content
@@ -198,13 +229,13 @@ func textOf(node *yaml.Node) (string, bool) {
 	var texts []string
 	for _, item := range items {
 		if item = resolved(item); item.Kind != yaml.ScalarNode {
-			return "", false
+			return nil, false
 		}
 		if item.ShortTag() != "!!null" {
 			texts = append(texts, item.Value)
 		}
 	}
-	return strings.Join(texts, ","), true
+	return texts, true
 }
 
 func resolved(node *yaml.Node) *yaml.Node {

@@ -31,6 +31,26 @@ func TestAliasesCountAsKeys(t *testing.T) {
 	}
 }
 
+func TestExpandedValuesAreLimitedLikeTheFile(t *testing.T) {
+	anchor := "a: &a " + strings.Repeat("x", 100_000) + "\n"
+	for name, aliases := range map[string]func(n int) string{
+		"in a list": func(n int) string { return "b: [" + strings.Repeat("*a,", n) + "]" },
+		"in keys": func(n int) (text string) {
+			for i := range n {
+				text += fmt.Sprintf("b%d: [*a, y]\n", i)
+			}
+			return text
+		},
+	} {
+		if _, err := readYAML([]byte(anchor + aliases(30))); err != nil {
+			t.Errorf("3 MB %s: %v", name, err)
+		}
+		if _, err := readYAML([]byte(anchor + aliases(50))); err == nil || !strings.Contains(err.Error(), "exceed 4 MiB") {
+			t.Errorf("5 MB %s: %v", name, err)
+		}
+	}
+}
+
 func TestRepeatedKeysAreNotComparedInPairs(t *testing.T) {
 	const repeats = 500
 	text := []byte("broker:\n" + strings.Repeat("  id: 1\n", repeats))

@@ -28,7 +28,7 @@ var problemLine = regexp.MustCompile(`^(?:yaml: )?(line \d+): `)
 // It quotes nothing from the file.
 func explainYAML(text []byte, err error) error {
 	if at := jsonerr.Locate(text); bytes.HasPrefix(text[at:], []byte("//")) || bytes.HasPrefix(text[at:], []byte("/*")) {
-		return fmt.Errorf("line %d has a comment, which JSON does not allow; remove it", 1+bytes.Count(text[:at], []byte("\n")))
+		return commentError(1 + bytes.Count(text[:at], []byte("\n")))
 	}
 	number := 0
 	for line := range bytes.Lines(text) {
@@ -42,6 +42,10 @@ func explainYAML(text []byte, err error) error {
 		return fmt.Errorf("near %s: %s", m[1], causeOf(problem))
 	}
 	return errors.New(causeOf(problem))
+}
+
+func commentError(line int) error {
+	return fmt.Errorf("line %d has a comment, which JSON does not allow; remove it", line)
 }
 
 // causeOf rewords the library's error, and adds the remedy.

@@ -51,6 +51,9 @@ func TestSlipsInYAMLGetTheirLineAndARemedy(t *testing.T) {
 			"a value begins with *, but no anchor has its name; put the value in single quotes, or define the anchor above it"},
 		{"{\n // the id\n \"broker.id\": 1\n}", "line 2 has a comment, which JSON does not allow; remove it"},
 		{"{\"listeners\": \"A://:1\",\n\n\"broker.rack\": \"a\" /* east */}", "line 3 has a comment, which JSON does not allow; remove it"},
+		{"{\n\"broker.id\": 1,\n/* why */ \"min.insync.replicas\": 2\n}", "line 3 has a comment, which JSON does not allow; remove it"},
+		{"{\"broker\": {\n// was: 2\n}}", "line 2 has a comment, which JSON does not allow; remove it"},
+		{"broker.id: 1\n// ssl.key.password: Hunter2\n", "line 2 has a comment, which JSON does not allow; remove it"},
 		{"broker.rack: a\nbroker.id: {{ id }}\nlog.dirs: a\n", other},
 		{"!Hunter2\n", "near line 1: " + other},
 		{"- broker.id: 1\n- broker.rack: a\n", "near line 1: " + other},
@@ -63,6 +66,14 @@ func TestSlipsInYAMLGetTheirLineAndARemedy(t *testing.T) {
 		path := write(t, "a.yaml", tc.text)
 		if _, err := Load(Source{File: path}); err == nil || err.Error() != path+": "+tc.want {
 			t.Errorf("%q:\n got %v\nwant %s", tc.text, err, tc.want)
+		}
+	}
+}
+
+func TestSlashesInQuotesAndValuesAreNoComment(t *testing.T) {
+	for _, text := range []string{`{"//": "why", "/* note */": "", "log.dirs": "//host/share"}`, "log.dirs: //host/share", "log.dirs: [//host/share]"} {
+		if s := mustLoad(t, Source{File: write(t, "a.json", text)}).Lookup("log.dirs"); s.Value != "//host/share" {
+			t.Errorf("%s: %v", text, s)
 		}
 	}
 }
