@@ -1,6 +1,7 @@
 package brokers_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -159,10 +160,15 @@ func TestManySmallTopicsStopAtTwiceTheMemoryLimit(t *testing.T) {
 
 // No time passes here, and all records are in one segment.
 func TestRetentionAndCompactionKeepMemoryFromFilling(t *testing.T) {
-	for key, value := range map[string]string{"retention.bytes": "100000", "cleanup.policy": "compact"} {
-		t.Run(key, func(t *testing.T) {
+	for name, settings := range map[string]map[string]string{
+		"retention":                   {"retention.bytes": "100000"},
+		"compaction":                  {"cleanup.policy": "compact"},
+		"both, and no bound":          {"cleanup.policy": "compact,delete"},
+		"both, and no compaction yet": {"cleanup.policy": "compact,delete", "retention.bytes": "100000", "min.compaction.lag.ms": "3600000"},
+	} {
+		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				config := brokers.DefaultTopicConfig().With(map[string]string{key: value})
+				config := brokers.DefaultTopicConfig().With(settings)
 				c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 3 << 20, Topic: config}, nil)
 				for i := range 400 {
 					if code := c.put("t", 16<<10); code != kafka.NoError {
@@ -175,6 +181,29 @@ func TestRetentionAndCompactionKeepMemoryFromFilling(t *testing.T) {
 				c.end(t)
 			})
 		})
+	}
+}
+
+// Without the cleaner, only topics that are not compacted lose records, whether or not memory is tight.
+func TestWithoutTheCleaner(t *testing.T) {
+	for policy, keepsAll := range map[string]bool{"compact": true, "compact,delete": true, "delete": false} {
+		for _, limit := range []int64{3 << 20, 1 << 30} {
+			t.Run(fmt.Sprint(policy, " ", limit), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					config := brokers.DefaultTopicConfig().With(map[string]string{"cleanup.policy": policy, "retention.bytes": "100000", "segment.bytes": "100000"})
+					c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: limit, Topic: config, NoCleaner: true}, nil)
+					taken := int64(0)
+					for taken < 100 && c.put("t", 16<<10) == kafka.NoError {
+						taken++
+					}
+					time.Sleep(10 * time.Minute)
+					if l := c.state(t, 1).Log; (l.Size >= taken*16<<10) != keepsAll {
+						t.Errorf("after %d batches: %+v", taken, l)
+					}
+					c.end(t)
+				})
+			})
+		}
 	}
 }
 

@@ -164,7 +164,7 @@ func (m *logManager) configure(t *topicState, c TopicConfig) {
 	if c == *m.configs.base() {
 		t.config = m.configs.base()
 	}
-	if c.Compact && m.cleanAt.IsZero() {
+	if m.compacts(t) && m.cleanAt.IsZero() {
 		m.cleanAt = m.now.Add(m.cleanerBackoff())
 	}
 	for _, st := range t.logs {

@@ -90,6 +90,8 @@ func (s Settings) Logs() brokers.LogOptions {
 		// Kafka allows 0 for these, which would mean the default here.
 		InitialTaskDelay: max(s.milliseconds("log.initial.task.delay.ms"), time.Millisecond),
 		CleanerBackoff:   max(s.milliseconds("log.cleaner.backoff.ms"), time.Millisecond),
+
+		NoCleaner: !s.bool("log.cleaner.enable"),
 	}
 	for _, dir := range strings.Split(s.text("log.dirs"), ",") {
 		if dir = strings.TrimSpace(dir); dir != "" {
