@@ -65,6 +65,13 @@ func (c *chroot) create(path, data string) {
 	}
 }
 
+// createState gives t-0 an ISR and no leader.
+func (c *chroot) createState(isr string) {
+	c.create("/brokers/topics/t/partitions", "")
+	c.create("/brokers/topics/t/partitions/0", "")
+	c.create("/brokers/topics/t/partitions/0/state", `{"version":1,"controller_epoch":1,"leader":-1,"leader_epoch":1,"isr":[`+isr+`]}`)
+}
+
 // The founders of a chroot.
 
 func byIDs(c *chroot) error { return c.start(nil, 1, 2, 3) }
@@ -139,9 +146,7 @@ func TestBrokerWithoutDiskInAnISR(t *testing.T) {
 				c.create("/brokers/topics/damaged", "{")
 				c.create("/brokers/topics/t", `{"version":1,"partitions":{"0":[`+test.replicas+`]}}`)
 				if test.isr != "" {
-					c.create("/brokers/topics/t/partitions", "")
-					c.create("/brokers/topics/t/partitions/0", "")
-					c.create("/brokers/topics/t/partitions/0/state", `{"version":1,"controller_epoch":1,"leader":-1,"leader_epoch":1,"isr":[`+test.isr+`]}`)
+					c.createState(test.isr)
 				}
 				err := c.start(test.tune, test.start...)
 				if test.refused == 0 {
@@ -151,6 +156,38 @@ func TestBrokerWithoutDiskInAnISR(t *testing.T) {
 					return
 				}
 				wantRefusal(t, err, fmt.Sprintf("broker %d keeps no records on disk, but is in the ISR of t-0", test.refused), "--force", "BrokersOptions.Force")
+			})
+		})
+	}
+}
+
+// A replica that a reassignment adds or removes can be elected, and can have records, like any other.
+func TestBrokerWithoutDiskDuringAReassignment(t *testing.T) {
+	for name, test := range map[string]struct {
+		adding, removing, isr string // the replicas are 1 and 2, and broker 2 starts
+		refused               bool
+	}{
+		"it is being added":          {"2", "", "1,2", true},
+		"it is being removed":        {"", "2", "1,2", true},
+		"it replaces the other":      {"2", "1", "1,2", true},
+		"the other is being added":   {"1", "", "2", true},
+		"the other is being removed": {"", "1", "1,2", true},
+		"it has not caught up":       {"2", "1", "1", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newChroot(t)
+				if err := byKafka(c); err != nil {
+					t.Fatal(err)
+				}
+				c.create("/brokers/topics/t", fmt.Sprintf(`{"version":2,"partitions":{"0":[1,2]},"adding_replicas":{"0":[%s]},"removing_replicas":{"0":[%s]}}`,
+					test.adding, test.removing))
+				c.createState(test.isr)
+				if err := c.start(nil, 2); test.refused {
+					wantRefusal(t, err, "broker 2 keeps no records on disk")
+				} else if err != nil {
+					t.Error(err)
+				}
 			})
 		})
 	}
