@@ -68,10 +68,13 @@ func TestProfileAndProtocolVersion(t *testing.T) {
 	const key = " --set inter.broker.protocol.version="
 	for _, tc := range []struct{ command, flags, want string }{
 		{"dev", "--profile 3.9" + key + "2.6", "Fetch 17, protocol 2.6"},
-		{"dev", key + "2.3", "Fetch 11, protocol 2.6-IV0"},
+		{"dev", key + "3.9", "Fetch 17, protocol 3.9-IV0"},
+		{"dev", key + "2.6", "Fetch 12, protocol 2.6"},
+		{"dev", key + "2.3", "Fetch 11, protocol 2.3-IV1"},
+		{"dev", "--profile 2.6" + key + "3.9", "Fetch 11, protocol 2.6-IV0"},
 		{"fixture", key + "2.7", "Fetch 17, protocol 2.7"},
 		{"ids", "--profile 3.9" + key + "2.6", "Fetch 17, protocol 2.6"},
-		{"ids", key + "3.9", "Fetch 11, protocol 2.6-IV0"},
+		{"ids", key + "3.9", "Fetch 17, protocol 3.9-IV0"},
 		{"one", "--profile 3.9" + key + "2.6", "Fetch 17, protocol 2.6"},
 		{"one", "--profile 2.6", "Fetch 11, protocol 2.6-IV0"},
 		{"one", key + "2.6", "Fetch 12, protocol 2.6"},
@@ -109,9 +112,9 @@ func TestProfileAndProtocolVersion(t *testing.T) {
 
 func TestFixtureReportsSettingsWithoutEffect(t *testing.T) {
 	t.Parallel()
-	f := startFixtureProcess(t, "--brokers 1 --set broker.rack=a --set listeners=PLAINTEXT://127.0.0.1:1 --set inter.broker.protocol.version=2.6")
+	f := startFixtureProcess(t, "--brokers 1 --set broker.rack=a --set listeners=PLAINTEXT://127.0.0.1:1 --set log.dirs=a --set inter.broker.protocol.version=2.6")
 	defer f.end(t)
-	if got := fmt.Sprint(f.fields["warnings"]); !strings.HasSuffix(got, "no effect: broker.rack listeners; to fix the brokers' ports, give --ports, or in Python and Java the option ports]") {
+	if got := fmt.Sprint(f.fields["warnings"]); !strings.HasSuffix(got, "no effect: broker.rack listeners log.dirs; to fix the brokers' ports, give --ports, or in Python and Java the option ports]") {
 		t.Errorf("the warnings are %s", got)
 	}
 }

@@ -44,6 +44,17 @@ func refuseProtocol(s config.Setting, protocol string) error {
 		"remove the key and use dev --secure, or give it to dev --fixture or to broker --config without --ids")
 }
 
+// refuseLogDirs is for the commands that ignore log.dirs. Whoever types that key expects the records to outlast
+// the process. A server.properties always has it, so there it only causes a warning.
+func refuseLogDirs(c *config.Config, remedy string) error {
+	for _, key := range []string{"log.dirs", "log.dir"} {
+		if s := c.Lookup(key); s.Value != "" && setByFlag(c, key) {
+			return s.Refuse("these brokers would not keep their records there", remedy)
+		}
+	}
+	return nil
+}
+
 // checkBrokerID rejects an id in the range of generated ids, and a missing id if none is
 // generated. It does not apply to run, which never registers as a broker.
 func checkBrokerID(c *config.Config) error {
