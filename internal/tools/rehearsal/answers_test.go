@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -76,6 +77,54 @@ func TestStaticSettingsOfBrokers(t *testing.T) {
 	o := asked()
 	o.Settings = Settings{Version: kafka.V3_9IV0, MinISR: 2, Origins: map[string]string{minISRKey: "file"}}
 	found(t, run(t, given(), Stop{ids{12}}, o), "error under-min-isr log-0", "warning settings-differ "+minISRKey+": 2 (file) or 1")
+}
+
+func TestGuessedMinISRIsIncomplete(t *testing.T) {
+	denied := func(tree *zkmeta.Tree, ids ...kafka.BrokerID) Options {
+		o := liveWithSilent(tree, nil)
+		ask := o.Ask
+		o.Ask = func(ctx context.Context, zk *zkmeta.Cluster, parts brokermeta.Parts) *brokermeta.Cluster {
+			c := ask(ctx, zk, parts)
+			for _, id := range ids {
+				c.Broker(id).Settings.Known, c.Broker(id).Settings.Value = false, nil
+			}
+			return c
+		}
+		return o
+	}
+	ofTopic := func(name string) edit { return configured("topics/"+name, minISRKey, "1") }
+	all := ids{11, 12, 13, 14}
+	for name, c := range map[string]struct {
+		tree   *zkmeta.Tree
+		denied ids
+		tune   func(*Options)
+		stop   kafka.BrokerID
+		exit   report.Exit
+		says   string
+	}{
+		"one replica is left":   {given(), all, nil, 12, report.Incomplete, "possible, if min.insync.replicas is 1 "},
+		"two replicas are left": {given(ofTopic("log"), configured("topics/pay", "retention.ms", "1")), all, nil, 12, report.Incomplete, "possible, if min.insync.replicas is at most 2 "},
+		"no ISR shrinks":        {given(), all, nil, 14, report.OK, "safe: "},
+		"one broker describes":  {given(), ids{11, 12, 13}, nil, 12, report.OK, "safe: "},
+		"the topics have it":    {given(ofTopic("log"), ofTopic("pay")), all, nil, 12, report.OK, "safe: "},
+		"the cluster has it":    {given(configured("brokers/<default>", minISRKey, "1")), all, nil, 12, report.OK, "safe: "},
+		"a file has it": {given(), all, func(o *Options) {
+			o.Settings = Settings{Version: kafka.V3_9IV0, MinISR: 1, Origins: map[string]string{minISRKey: "file"}}
+		}, 12, report.OK, "safe: "},
+		"no broker is asked": {given(), all, func(o *Options) { o.Ask = nil }, 12, report.OK, "safe, if min.insync.replicas is 1 "},
+		"a snapshot":         {given(), all, func(o *Options) { o.ReadAgain = nil }, 12, report.OK, "safe, if min.insync.replicas is 1 "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := denied(c.tree, c.denied...)
+			if c.tune != nil {
+				c.tune(&o)
+			}
+			r := run(t, c.tree, Stop{ids{c.stop}}, o)
+			if answers(t, r, c.says); r.Exit != c.exit {
+				t.Errorf("exit %s, want %s", r.Exit, c.exit)
+			}
+		})
+	}
 }
 
 func TestStaticSettingsUnderADedicatedController(t *testing.T) {

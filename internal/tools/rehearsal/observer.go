@@ -21,9 +21,9 @@ type observer struct {
 	current    Step
 	lastPath   string // of the last write
 
-	// reliesOnMinISR is set if an ISR shrank to one replica, and only the
-	// assumed default of min.insync.replicas allows that.
-	reliesOnMinISR bool
+	// smallestGuessedISR is the smallest size to which an ISR shrank whose min.insync.replicas
+	// is only the assumed default, or 0.
+	smallestGuessedISR int
 }
 
 // znodeState is what ZooKeeper says about a partition. It has no replicas if the
@@ -84,7 +84,7 @@ func (r *rehearsal) resetBaseline() {
 	for _, p := range r.partitions {
 		r.rebase(p)
 	}
-	r.reliesOnMinISR = false
+	r.smallestGuessedISR = 0
 	rep := r.report
 	rep.Steps, rep.StepList, rep.WriteList, rep.Windows = 0, nil, nil, []*Window{}
 	rep.Writes, rep.Requests = map[string]int{}, map[kafka.BrokerID]*Requests{}

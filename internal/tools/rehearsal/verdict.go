@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -17,12 +18,17 @@ func (r *rehearsal) conclude() {
 	if r.ctx.Err() != nil {
 		rep.Exit, rep.Complete, rep.After = report.Interrupted, false, nil
 	}
-	if r.noneAnswered() {
+	word := r.incompleteAnswer()
+	if word != "" {
 		rep.Complete = false
+	}
+	if r.minISRWithheld() {
+		r.notChecked("whether the ISRs keep "+minISRKey+", which no broker has described",
+			"give --command-config for a user with DescribeConfigs on the cluster, or the brokers' server.properties with --config")
 	}
 	rep.Conclude(report.Error)
 	rep.Accepted = new(!rep.Has(report.Error) && rep.Exit != report.Interrupted)
-	rep.answer = rep.verdict(r.provisos(), r.noneAnswered())
+	rep.answer = rep.verdict(r.provisos(), word)
 	r.overrule()
 	if r.ctrl != nil {
 		r.limit("no clients and no lag are emulated")
@@ -30,6 +36,26 @@ func (r *rehearsal) conclude() {
 		r.limit("the controller is zkcontroller's, without automatic leader balancing")
 	}
 	rep.Says = strings.Join(append([]string{rep.answer}, rep.limits...), "; ")
+}
+
+// incompleteAnswer returns the word that replaces "safe" if the rehearsal could not learn what it needs, and else "".
+func (r *rehearsal) incompleteAnswer() string {
+	switch {
+	case r.noneAnswered():
+		return "possible as far as the znodes show"
+	case !r.report.Complete:
+		return "possible as far as the znodes could be read"
+	case r.minISRWithheld():
+		return "possible"
+	}
+	return ""
+}
+
+// minISRWithheld reports whether a shrinking ISR was judged by a guess, although brokers of the live cluster have answered.
+// With a snapshot or --probe=false, the user has chosen to do without their settings.
+func (r *rehearsal) minISRWithheld() bool {
+	answered := slices.ContainsFunc(r.askedBrokers(), func(b brokermeta.Broker) bool { return b.Err == nil })
+	return r.smallestGuessedISR > 0 && r.opts.ReadAgain != nil && answered
 }
 
 // limit adds a remark on what the rehearsal cannot know.
@@ -42,8 +68,10 @@ func (r *rehearsal) provisos() (all []string) {
 	if r.report.Controller == nil {
 		all = append(all, "a controller is elected first")
 	}
-	if r.reliesOnMinISR {
+	if r.smallestGuessedISR == 1 {
 		all = append(all, minISRKey+" is 1 (see --config)")
+	} else if r.minISRWithheld() {
+		all = append(all, fmt.Sprintf("%s is at most %d (see --config)", minISRKey, r.smallestGuessedISR))
 	}
 	if !r.knowsLogDirs() && r.finishesDeletion() {
 		all = append(all, "no log directory has failed")
@@ -62,8 +90,8 @@ func (r *rehearsal) finishesDeletion() bool {
 	return false
 }
 
-// verdict returns the answer in one line. The findings must be sorted.
-func (r *Report) verdict(provisos []string, noneAnswered bool) string {
+// verdict returns the answer in one line. The findings must be sorted. incomplete is from incompleteAnswer.
+func (r *Report) verdict(provisos []string, incomplete string) string {
 	word, effect := "safe", r.effect()+r.dirMoves.effect()
 	switch {
 	case r.Exit == report.Interrupted:
@@ -78,10 +106,8 @@ func (r *Report) verdict(provisos []string, noneAnswered bool) string {
 		return "not safe: " + r.firstFinding()
 	case len(r.Destroys) > 0:
 		word, effect = "destructive", "it would succeed, and "+r.losses()
-	case noneAnswered:
-		word = "possible as far as the znodes show"
-	case !r.Complete:
-		word = "possible as far as the znodes could be read"
+	case incomplete != "":
+		word = incomplete
 	case slices.ContainsFunc(r.Findings, qualifiesAnswer):
 		word = "possible, with warnings"
 	}

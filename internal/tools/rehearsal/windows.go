@@ -15,9 +15,7 @@ import (
 func (r *rehearsal) observe(event string) {
 	for _, p := range r.touched {
 		p.touched = false
-		if len(p.now.ISR) == 1 && len(p.before.ISR) > 1 && !r.reliesOnMinISR && !r.exempt(p) {
-			_, r.reliesOnMinISR = r.minISR(p)
-		}
+		r.noteGuess(p)
 		what := r.condition(p)
 		if w := p.window; w != nil && w.What != what {
 			w.Steps, w.Ends, p.window = r.report.Steps-w.From, &event, nil
@@ -46,6 +44,19 @@ func (r *rehearsal) condition(p *partition) string {
 		return UnderMinISR
 	}
 	return ""
+}
+
+// noteGuess updates smallestGuessedISR.
+func (r *rehearsal) noteGuess(p *partition) {
+	size := len(p.now.ISR)
+	shrank := 0 < size && size < len(p.before.ISR)
+	smallest := r.smallestGuessedISR == 0 || size < r.smallestGuessedISR
+	if !shrank || !smallest || r.exempt(p) {
+		return
+	}
+	if _, assumed := r.minISR(p); assumed {
+		r.smallestGuessedISR = size
+	}
 }
 
 // shortfall returns how many live replicas the ISR of p is below its minimum.

@@ -25,6 +25,7 @@ type cluster struct {
 	*testing.T
 	zk      *testenv.ZKServer
 	brokers map[int]*broker
+	release string          // with which the brokers first started
 	flags   []string        // of doctor, which asks the brokers only if these say so
 	wasRun  map[string]bool // for each remedy with commands that was printed
 }
@@ -47,7 +48,7 @@ func startCluster(t *testing.T, release string, racks []string, props ...string)
 // startBrokers is startCluster for brokers whose properties depend on their id.
 func startBrokers(t *testing.T, release string, racks []string, props func(id int) []string) *cluster {
 	testenv.KafkaJars(t, release)
-	c := &cluster{T: t, zk: testenv.ZooKeeper(t, testenv.On(testenv.Apache), testenv.WithTick(2*time.Second)), brokers: map[int]*broker{}, wasRun: map[string]bool{}}
+	c := &cluster{T: t, release: release, zk: testenv.ZooKeeper(t, testenv.On(testenv.Apache), testenv.WithTick(2*time.Second)), brokers: map[int]*broker{}, wasRun: map[string]bool{}}
 	errs := make([]error, len(racks))
 	var started sync.WaitGroup
 	for i, rack := range racks {

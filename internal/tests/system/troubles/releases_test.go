@@ -57,7 +57,11 @@ func (c *cluster) wantNoAlarm(when string) {
 func (c *cluster) wantNoDifference() {
 	c.Helper()
 	c.want(0, "0 errors, 0 warnings", c.probing("doctor", "--ignore", "leaders-unbalanced")...)
-	c.want(0, "^safe", c.probing("rehearse", "restart", "3")...)
+	rehearse := c.probing("rehearse", "restart", "3")
+	if c.release == "0.10.2.2" { // it lacks DescribeConfigs
+		rehearse = append(rehearse, "--config", c.brokers[1].config())
+	}
+	c.want(0, "^safe", rehearse...)
 }
 
 // probing adds the flags with which a command reads ZooKeeper and asks the brokers.
