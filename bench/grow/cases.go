@@ -84,7 +84,7 @@ var scripts = []script{
 		read("status -o json $brokers"),
 		read("wait $zk"),
 		check("doctor $zk"),
-		check("kraft check --probe --confirm 0 $zk"),
+		check("kraft check --confirm 0 $zk"),
 		check("kraft status $zk"),
 		read("zk ls $znodes $zk"),
 		read("zk get $znodes $zk"),

@@ -20,6 +20,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/kraft/readiness"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
@@ -62,7 +63,7 @@ func TestKRaftCheckEnds(t *testing.T) {
 		code        int
 		want        string // in the last line or the error
 	}{
-		{"M-040", "--controller-properties $DIR/c", 0, "ready: as far as checked, which excludes the brokers' settings (add --probe); rehearse it with zkcontroller kraft rehearse --kafka DIR --zookeeper $ZK/k --controller-properties $DIR/c"},
+		{"M-040", "--controller-properties $DIR/c", 0, "ready: as far as checked, which excludes the brokers' settings; rehearse it with zkcontroller kraft rehearse --kafka DIR --zookeeper $ZK/k --controller-properties $DIR/c"},
 		{"warning", "--server-properties $DIR/b", 0, "rehearse --kafka DIR --zookeeper $ZK/k --server-properties $DIR/b"},
 		{"threshold", "--server-properties $DIR/b --fail-on warning", 1, "not ready: 0 errors, 1 warning"},
 		{"error", "--server-properties $DIR/b --metadata-version 3.8", 1, "not ready: 1 error, 1 warning"},
@@ -76,7 +77,7 @@ func TestKRaftCheckEnds(t *testing.T) {
 		{"no controller", "--controller-properties $DIR/b", 2, "process.roles"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			out, err := callKRaftCheck(t, strings.Fields(fill("--zookeeper $ZK/k "+c.flags))...)
+			out, err := callKRaftCheck(t, strings.Fields(fill("--probe=false --zookeeper $ZK/k "+c.flags))...)
 			last := out[strings.LastIndex(strings.TrimSpace(out), "\n")+1:]
 			if cmdutil.ExitCode(err) != c.code || !strings.Contains(fmt.Sprint(last, err), fill(c.want)) {
 				t.Errorf("exit code %d, %v:\n%s", cmdutil.ExitCode(err), err, out)
@@ -101,7 +102,7 @@ func TestKRaftCheckSaysWhatItLacks(t *testing.T) {
 		}
 	}
 	t.Run("M-052 no files", func(t *testing.T) {
-		lacks(t, kraftCheckReport(t, "--zookeeper", treetest.Serve(t, krafttest.Base().Tree)))
+		lacks(t, kraftCheckReport(t, znodesOnly, "--zookeeper", treetest.Serve(t, krafttest.Base().Tree)))
 	})
 	for damage, exit := range map[string]report.Exit{"scram-malformed": report.OK, "left-over-20": report.Findings} {
 		t.Run("M-052 snapshot "+damage, func(t *testing.T) {
@@ -131,6 +132,41 @@ func TestKRaftCheckAsksTheBrokers(t *testing.T) {
 			t.Errorf("%s: %v\n%s", ask, err, out)
 		}
 	}
+}
+
+func TestKRaftCheckProbesByDefault(t *testing.T) {
+	t.Parallel()
+	c := zktest.StartCluster(t, zktest.Release("3.5"), zktest.Brokers(2), longSessions)
+	check := "kraft check --confirm 0 --timeout 10m --zookeeper " + c.ZooKeeper.Connect()
+	expectTool(t, check, 1, `3\.5(?s:.*)\nnot ready: `)
+	expectTool(t, check+" --probe=false", 0, `\nready: as far as checked`)
+}
+
+func TestKRaftCheckWhileBrokersRestart(t *testing.T) {
+	t.Parallel()
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.Brokers(2), longSessions)
+	for _, id := range []kafka.BrokerID{2, 1} {
+		if err := c.Kill(t.Context(), id); err != nil {
+			t.Fatal(err)
+		}
+		args := []string{"--timeout", "10m", "--zookeeper", c.ZooKeeper.Connect()}
+		testenv.Eventually(t, "the brokers' answers change no verdict", func() bool {
+			asked, unasked := kraftCheckReport(t, args...), kraftCheckReport(t, append(args, znodesOnly)...)
+			return asked.Exit == unasked.Exit && asked.Ready == unasked.Ready
+		})
+	}
+}
+
+// The brokers are registered, but refuse connections, as they do to a host that reaches only ZooKeeper.
+func TestKRaftCheckWithoutAnyAnswer(t *testing.T) {
+	t.Parallel()
+	c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.Brokers(2), longSessions)
+	if err := errors.Join(c.Crash(t.Context(), 1), c.Crash(t.Context(), 2)); err != nil {
+		t.Fatal(err)
+	}
+	check := "kraft check --confirm 0 --timeout 10m --zookeeper " + c.ZooKeeper.Connect()
+	expectTool(t, check, 5, `--probe=false(?s:.*)\nnot ready: no broker could be asked`)
+	expectTool(t, check+" --probe=false", 0, `\nready: as far as checked`)
 }
 
 // cure passes the first remedy that writes to a shell, for each finding of that name,
@@ -176,7 +212,7 @@ func TestKRaftCheckRemedies(t *testing.T) {
 	t.Parallel()
 	served := func(t *testing.T, g *treetest.Builder) *patient {
 		t.Parallel()
-		return &patient{t: t, dir: t.TempDir(), flags: []string{"--zookeeper", treetest.Serve(t, g.Tree)}}
+		return &patient{t: t, dir: t.TempDir(), flags: []string{znodesOnly, "--zookeeper", treetest.Serve(t, g.Tree)}}
 	}
 	for name := range strings.FieldsSeq(`left-over-20 migration-null invalid-broker-id quota-malformed quota-unknown-key scram-malformed acl-malformed
 		acl-unknown-type config-of-no-broker producer-ids-malformed request-left-over value-too-long`) {

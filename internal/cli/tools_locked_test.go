@@ -211,7 +211,7 @@ func (c lockedTools) testZooKeeper(t *testing.T) {
 		{"timeline explain open-0", 0, "is led by 1"},
 		{"reassign generate --balance leaders", 0, "nothing to do"},
 		{"doctor --confirm 0 --probe $admin", 5, "could not be read: /config/brokers, /config/users"},
-		{"kraft check --confirm 0", 5, `could not read\s+/config/brokers,\s+/config/users`},
+		{"kraft check --confirm 0 $admin", 5, `could not read\s+/config/brokers,\s+/config/users`},
 		{"rehearse failover $admin", 5, "no-auth +/config/brokers, /config/users"},
 		{"zk get /config/users/bob", 1, "no permission"},
 		{"topics describe --under-min-isr-partitions $admin", 1, "/config/brokers: no-auth.*log in"},

@@ -14,10 +14,10 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/security/keystore/java"
 )
 
-// BrokerFlags adds --probe with the given default and, unless the command has it, --bootstrap-server with --command-config.
-func BrokerFlags(cmd *cobra.Command, probe bool) {
+// BrokerFlags adds --probe and, unless the command has it, --bootstrap-server with --command-config.
+func BrokerFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Bool("probe", probe, "ask the brokers, at their registered endpoints")
+	f.Bool("probe", true, "ask the brokers, at their registered endpoints")
 	if f.Lookup("bootstrap-server") == nil {
 		KeyFlag(f, "bootstrap-server", "bootstrap.servers", "also ask the brokers, which are found through `HOST:PORT`[,...]")
 		CommandConfigFlag(f)

@@ -34,20 +34,21 @@ on this host against what Kafka 3.9 needs. It never writes and prints no
 secrets. The exit code is 1 if a finding is at least as severe as --fail-on.
 "zkcontroller help findings" lists all findings.
 
-With --probe or --bootstrap-server it also asks the brokers. Their settings then
-stand in for files that you do not give, except for secrets and super.users.
+It also asks the brokers, unless you give --probe=false. Their settings stand in
+for files that you do not give, except for secrets and super.users. If no broker
+can be asked, the exit code is 5.
 
 Run it before each step, with the files of that step. For a controller's file
 without zookeeper.*, the last line says whether you may finalize the migration.
 
 Given a directory, it reads the *.properties files that configure a server. If
 there are none, it reads those of the subdirectories.`,
-		Example: `  zkcontroller kraft check --zookeeper localhost:2181 --probe
+		Example: `  zkcontroller kraft check --zookeeper localhost:2181
   zkcontroller kraft check --zookeeper localhost:2181 \
     --server-properties brokers/ --controller-properties controller.properties`,
 	}
 	k.sharedFlags(cmd)
-	cmdutil.BrokerFlags(cmd, false)
+	cmdutil.BrokerFlags(cmd)
 	f := cmd.Flags()
 	f.StringArrayVar(&k.servers, "server-properties", nil, "a broker's properties `FILE`, or a directory of them; may be repeated")
 	f.StringArrayVar(&k.controllers, "controller-properties", nil, "a KRaft controller's properties `FILE`, or a directory of them; may be repeated")

@@ -38,7 +38,7 @@ The exit code is 1 if something must be repaired before the migration goes on.`,
 	}
 	f := cmd.Flags()
 	cmdutil.ZooKeeperFlag(f)
-	cmdutil.BrokerFlags(cmd, true)
+	cmdutil.BrokerFlags(cmd)
 	f.Lookup("probe").Hidden = true // the brokers are always asked
 	k.format = cmdutil.FormatFlag(cmd)
 	cmdutil.DurationVar(f, &k.from.Timeout, "timeout", time.Minute, "how long to wait for the cluster")

@@ -21,7 +21,8 @@ Warnings, such as a partition that is offline during a restart, leave it at 0.
 So does a change that is meant to destroy records; its answer is "destructive".
 
 On a live cluster it asks the brokers whether they run, and for their static
-settings and failed log directories. If none can be asked, the exit code is 5.
+settings and failed log directories. The exit code is 5 if none can be asked,
+or if an ISR would shrink and they do not describe its min.insync.replicas.
 With --probe=false or --snapshot, give their server.properties with --config.
 The report lists the values that it assumed.`,
 		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181
@@ -55,7 +56,7 @@ func rehearseAction(use, short, example string, read changeReader) *cobra.Comman
 	cmd := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs,
 		Example: "  zkcontroller rehearse " + example + " \\\n    --zookeeper localhost:2181"}
 	f, run := cmd.Flags(), &rehearsalRun{from: cmdutil.SourceFlags(cmd)}
-	cmdutil.BrokerFlags(cmd, true)
+	cmdutil.BrokerFlags(cmd)
 	cmdutil.FormatFlag(cmd)
 	cmdutil.KeyFlag(f, "inter-broker-protocol-version", "inter.broker.protocol.version", "the brokers' protocol version")
 	catchUp := f.String("catch-up", string(rehearsal.CatchUpAdded), "which replicas join ISRs: those added or brought back by the change (added), all or none")

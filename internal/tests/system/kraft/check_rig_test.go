@@ -79,10 +79,10 @@ func (l *checkLab) file(name, base string, changes ...string) string {
 	return l.write(name+".properties", krafttest.Edit(base, changes...))
 }
 
-// check runs kraft check on all files.
+// check runs kraft check on all files. It asks the brokers only if flags has --probe.
 func (l *checkLab) check(flags ...string) (r readiness.Report) {
 	l.Helper()
-	cmd := exec.Command(binary, append([]string{"kraft", "check", "--zookeeper", l.zk, "--server-properties", ".", "--confirm=0", "--timeout=2m", "-o", "json"}, flags...)...)
+	cmd := exec.Command(binary, append([]string{"kraft", "check", "--zookeeper", l.zk, "--server-properties", ".", "--probe=false", "--confirm=0", "--timeout=2m", "-o", "json"}, flags...)...)
 	cmd.Dir = l.dir
 	out, err := cmd.Output()
 	if json.Unmarshal(out, &r) != nil || strings.Contains(string(out), krafttest.Secret) {

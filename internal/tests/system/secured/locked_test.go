@@ -172,7 +172,7 @@ func (c *cluster) diagnose() {
 	c.tool("status"+c.as("admin"), 0, c.addrs[1])
 	c.tool("status"+c.as("nobody"), 4, "not authorized")
 	c.tool("doctor --all --confirm 0 --probe --command-config admin.properties"+c.onZooKeeper(), 0, "0 errors, 0 warnings")
-	c.tool("kraft check --confirm 0 --server-properties server-1.properties --server-properties server-2.properties"+c.onZooKeeper(), 0, "0 errors, 0 warnings")
+	c.tool("kraft check --confirm 0 --probe=false --server-properties server-1.properties --server-properties server-2.properties"+c.onZooKeeper(), 0, "0 errors, 0 warnings")
 	anonymous := " --zookeeper " + c.plainPort + c.chroot
 	c.toolWith("", "doctor --confirm 0"+anonymous, 5, "/config/users")
 	c.toolWith("", "kraft check --confirm 0"+anonymous, 5, "/config/users")

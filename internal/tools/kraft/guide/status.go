@@ -72,6 +72,7 @@ func Read(ctx context.Context, root zkmeta.Source, o Options) (*Status, error) {
 		}
 		o.Check.Files = slices.Concat(o.Configs.Files[brokers], o.Configs.Files[configs.ControllersMigrating])
 	}
+	o.Check.ReachesBrokers = true // no migration may go on while they may all be down
 	f := new(facts)
 	o.Check.Ask = func(ctx context.Context, zk *zkmeta.Cluster, parts brokermeta.Parts) *brokermeta.Cluster {
 		f.zk, f.answers = zk, o.Client.Ask(ctx, zk, parts|brokermeta.Topics)

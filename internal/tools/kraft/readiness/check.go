@@ -41,6 +41,8 @@ type Report struct {
 	read       string // how much, for the summary
 	finalizing bool   // a controller's file asks whether it may
 	sawBrokers bool   // some broker's settings, from its file or its answer
+
+	noneAnswered bool // brokers are registered, and none could be asked
 }
 
 // Server says how a file was understood.
@@ -76,7 +78,6 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 	}
 	all := o.Options
 	all.Ignore, all.FailOn = nil, report.Error
-	all.ReachesBrokers = true // no migration may go on while they may all be down
 	health, err := doctor.Check(ctx, root, all)
 	if err != nil || health.Exit == report.NotACluster {
 		return Unchecked(health), err
@@ -91,7 +92,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 		health.Exit = report.Unreachable
 		return Unchecked(health), err
 	}
-	r := l.report()
+	r := l.report(!o.ReachesBrokers && health.Answers.NoneAnswered() != nil)
 	r.Gaps = l.gaps(health.NotChecked)
 	r.read = humanize.Counted(health.TopicsRead, "topic") + ", " + humanize.Counted(health.PartitionsRead, "partition") + ", " +
 		humanize.Counted(len(health.BrokersRead), "broker") + ", " + humanize.Counted(len(o.Files), "file")
@@ -110,7 +111,7 @@ func CheckFiles(ctx context.Context, files ...*File) ([]report.Finding, error) {
 	return l.findings, nil
 }
 
-func (l *look) report() *Report {
+func (l *look) report(noneAnswered bool) *Report {
 	r := &Report{Header: report.NewHeader("kraft-check", l.c), Phase: l.phase, Files: []Server{}, NotChecked: append([]Omission{}, l.omissions...)}
 	for _, f := range l.Files {
 		s := Server{Path: f.Path, Role: f.Role()}
@@ -122,7 +123,8 @@ func (l *look) report() *Report {
 	r.Progress, r.finalizing = l.progress(), slices.ContainsFunc(l.Files, l.finalizes)
 	r.sawBrokers = slices.ContainsFunc(l.servers, func(f *File) bool { return f.Role() != Controller })
 	illness := l.illness()
-	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0, len(l.ignored)
+	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0 && !noneAnswered, len(l.ignored)
+	r.noneAnswered = noneAnswered
 	r.Findings = append(r.Findings, l.findings...)
 	r.Conclude(l.FailOn)
 	if r.Findings = slices.Insert(r.Findings, 0, illness...); r.Has(l.FailOn) {

@@ -122,7 +122,7 @@ func (l *look) addLinkFaults(clients []*File, links func(client *File) []link, f
 	first := func(f *File, judge func(link) (string, string)) (text, remedy string) {
 		for _, k := range links(f) {
 			if isSecure(k.protocol) {
-				l.omit("logins and certificates between the servers were not tried; check again with --probe once the phase is dual-write")
+				l.omit("logins and certificates between the servers were not tried; check again once the phase is dual-write")
 			}
 			if text, remedy = judge(k); text != "" {
 				return text, remedy

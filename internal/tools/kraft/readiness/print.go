@@ -75,6 +75,8 @@ func (r *Report) verdict(rehearse string) string {
 		return "waiting: the copy begins once every broker has registered with the quorum; the active KRaft controller's log says which have not"
 	case r.Ready:
 		return "ready: " + r.scope() + "rehearse it with " + report.Printable(rehearse)
+	case n[report.Error] == 0 && r.Exit != report.Findings && r.noneAnswered:
+		return "not ready: no broker could be asked"
 	case n[report.Error] == 0 && r.Exit != report.Findings:
 		return "not ready: the cluster could not be read in full"
 	}
@@ -85,7 +87,7 @@ func (r *Report) verdict(rehearse string) string {
 func (r *Report) scope() string {
 	var unseen []string
 	if !r.sawBrokers {
-		unseen = append(unseen, "the brokers' settings (add --probe)")
+		unseen = append(unseen, "the brokers' settings")
 	}
 	if !slices.ContainsFunc(r.Files, func(s Server) bool { return s.Role == Controller }) {
 		unseen = append(unseen, "the controllers' settings")

@@ -151,7 +151,7 @@ func (l *look) allFiles(keys ...string) []*File {
 
 func (l *look) omitServersWithout(controllers bool) {
 	var ids []kafka.BrokerID
-	role, flag := Broker, "--server-properties, or add --probe"
+	role, flag := Broker, "--server-properties"
 	if controllers {
 		role, flag = Controller, "--controller-properties"
 		for _, f := range l.servers {

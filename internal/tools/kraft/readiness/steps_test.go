@@ -134,7 +134,7 @@ func TestWaitingNamesTheBroker(t *testing.T) {
 
 func TestReadySaysWhatItCovers(t *testing.T) {
 	r := expect(t, krafttest.Base().Tree, Options{}, "")
-	expectVerdict(t, r, "ready: as far as checked, which excludes the brokers' settings (add --probe) and the controllers' settings")
+	expectVerdict(t, r, "ready: as far as checked, which excludes the brokers' settings and the controllers' settings")
 	var out strings.Builder
 	must(t, r.Print(&out, report.Style{}, 0, "COMMAND"))
 	_, last, _ := strings.Cut(strings.Join(strings.Fields(out.String()), " "), "not checked: ")
