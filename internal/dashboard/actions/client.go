@@ -19,12 +19,16 @@ const (
 
 // newClient returns a Kafka client with the inter-broker user's rights. It connects when it is used.
 func newClient(a cluster.ClientAccess, more ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(append(clientOptions(a), more...)...)
+}
+
+func clientOptions(a cluster.ClientAccess) []kgo.Opt {
 	options := []kgo.Opt{kgo.SeedBrokers(a.Brokers...), kgo.ClientID("zkcontroller-dashboard"), kgo.Dialer(dialer(a)), kgo.DisableClientMetrics(),
 		kgo.MetadataMinAge(retryPause), kgo.RetryBackoffFn(func(int) time.Duration { return retryPause })}
 	if a.Security != nil && a.Security.SASL != nil {
 		options = append(options, kgo.SASL(a.Security.SASL))
 	}
-	return kgo.NewClient(append(options, more...)...)
+	return options
 }
 
 // dialer adds TLS itself, because the client cannot add it to a network in memory.

@@ -31,6 +31,20 @@ func TestInternalTopicsAreRefused(t *testing.T) {
 	})
 }
 
+func TestMoveKeepsAReplicaThatAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "2.6", time.Second)
+		defer time.Sleep(time.Minute) // clients end in the background
+		r.check(r.cluster.CreateTopic(r.Context(), cluster.Topic{Name: "t", Partitions: 1, Replication: 3}))
+		r.do("crash", "broker=20")
+		const refusal = "of those that stay, [20], none answers"
+		if _, err := r.Plan(t.Context(), "move", must(url.ParseQuery("partition=t-0&replicas=20"))); !strings.Contains(fmt.Sprint(err), refusal) {
+			t.Errorf("got %v, want %q", err, refusal)
+		}
+		r.do("move", "partition=t-0&replicas=7,8")
+	})
+}
+
 // leaveShorterFirst leaves t-0 without a leader. Its first live replica has one record, and the second has two.
 func (r *rig) leaveShorterFirst() (longer kafka.BrokerID) {
 	tp := kafka.TopicPartition{Topic: "t"}

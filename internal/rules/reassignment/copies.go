@@ -1,6 +1,7 @@
 package reassignment
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -27,4 +28,24 @@ func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(ka
 	p := &statemachine.Partition{Assignment: now, HasLeadership: true}
 	p.ISR = isr
 	return CheckLeader(c, p, next)
+}
+
+// Keepers returns the in-sync replicas that remain if target deletes another in-sync replica at once, and otherwise
+// nil. The records then depend on one of them being alive.
+func Keepers(now kafka.ReplicaAssignment, isr, target []kafka.BrokerID) []kafka.BrokerID {
+	deleted := kafka.Without(isr, keptAtOnce(now.ReassignTo(target), isr))
+	if len(deleted) == 0 {
+		return nil
+	}
+	return kafka.Without(isr, deleted)
+}
+
+// CheckKeepers completes [CheckCopies] for a tool that has asked the brokers. One that has died or hangs stays
+// registered and in sync until its session expires, so no controller can make this check.
+func CheckKeepers(keepers []kafka.BrokerID, registered, down func(kafka.BrokerID) bool) error {
+	alive := func(id kafka.BrokerID) bool { return registered(id) && !down(id) }
+	if slices.ContainsFunc(keepers, alive) || !slices.ContainsFunc(keepers, registered) {
+		return nil
+	}
+	return fmt.Errorf("it could delete the last live in-sync replica: of those that stay, %s, none answers, although other brokers do", brokerList(keepers))
 }

@@ -108,10 +108,7 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	if len(p.ISR) == 0 {
 		return checkEmptyISR(p, next)
 	}
-	kept := next.Replicas
-	if Complete(next, p.ISR) {
-		kept = next.Target()
-	}
+	kept := keptAtOnce(next, p.ISR)
 	live := func(id kafka.BrokerID) bool { return c.Online(p, id) }
 	inSync := func(id kafka.BrokerID) bool { return slices.Contains(p.ISR, id) }
 	if !slices.ContainsFunc(kept, inSync) {
@@ -122,6 +119,14 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 			brokerList(p.ISR), brokerList(kept))
 	}
 	return nil
+}
+
+// keptAtOnce returns the replicas that a partition has right after the controller has accepted next.
+func keptAtOnce(next kafka.ReplicaAssignment, isr []kafka.BrokerID) []kafka.BrokerID {
+	if Complete(next, isr) {
+		return next.Target()
+	}
+	return next.Replicas
 }
 
 // checkEmptyISR refuses an assignment that would delete a replica at once, since any of them may have the last copy.

@@ -65,6 +65,8 @@ type partitionAdmin interface {
 
 	// movesAmong is like ListMoves, but may leave out the moves of other partitions than these.
 	movesAmong(ctx context.Context, partitions []kafka.TopicPartition) ([]Move, error)
+	// pings returns the ways to ask the registered brokers whether they are alive.
+	pings(ctx context.Context) ([]ping, error)
 	// configuredBrokers returns the brokers that may have throttles to remove.
 	configuredBrokers(ctx context.Context) ([]entity, error)
 	// editThrottles applies edit to each entity. One that is refused does not stop the

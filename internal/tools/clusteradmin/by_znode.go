@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
@@ -29,6 +31,8 @@ type ByZnode struct {
 	// Login and Timeout are for what only the brokers can tell or do.
 	Login   clientconfig.Config
 	Timeout time.Duration
+	// ClientOptions, if set, replaces Login in the check that brokers are alive, as for a network in memory.
+	ClientOptions func() []kgo.Opt
 
 	// Creator is shared by the batches of one command. It may be nil.
 	Creator *adminzk.Creator

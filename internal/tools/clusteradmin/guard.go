@@ -48,40 +48,63 @@ func (d dangers) refuseBecause(tps []kafka.TopicPartition, risk string) (results
 
 // guardMoves refuses all moves if one of them could remove the last live in-sync replica of its
 // partition. A move without replicas is a cancellation.
-func guardMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment) (refusals []Result, _ error) {
-	found, err := MoveDangers(ctx, admin, moves)
+func guardMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment) (refusals []Result, _ error) {
+	v, err := judgeMoves(ctx, admin, moves)
 	if err != nil {
 		return nil, err
 	}
-	return dangers(found).refuse(PartitionsOf(moves))
+	answers, err := askKeepers(ctx, admin, v.keepers)
+	if err != nil {
+		return nil, err
+	}
+	for tp, keepers := range v.keepers {
+		if err := reassignment.CheckKeepers(keepers, v.registered, answers.Down); err != nil {
+			v.dangers[tp] = fmt.Errorf("%w; try again when one of them answers, or keep a replica on a broker that does", err)
+		}
+	}
+	return v.dangers.refuse(PartitionsOf(moves))
 }
 
-// MoveDangers returns the reason for each move that could delete the last good copy of its partition.
+// MoveDangers returns the reason for each move that could delete the last good copy of its partition. It takes
+// every registered broker for live, so with ByZnode it asks no broker.
 func MoveDangers(ctx context.Context, admin Reader, moves []zkpaths.Reassignment) (map[kafka.TopicPartition]error, error) {
+	v, err := judgeMoves(ctx, admin, moves)
+	return v.dangers, err
+}
+
+// moveVerdicts is what the metadata says about some moves.
+type moveVerdicts struct {
+	dangers    dangers
+	keepers    map[kafka.TopicPartition][]kafka.BrokerID // of the other moves, if they delete an in-sync replica at once
+	registered func(kafka.BrokerID) bool
+}
+
+func judgeMoves(ctx context.Context, admin Reader, moves []zkpaths.Reassignment) (none moveVerdicts, _ error) {
 	if len(moves) == 0 {
-		return nil, nil
+		return none, nil
 	}
 	var moving []Move // topic znodes have them, but metadata does not
 	if a, ok := admin.(ByRequest); ok {
 		var err error
 		if moving, err = a.movesAmong(ctx, PartitionsOf(moves)); err != nil {
-			return nil, err
+			return none, err
 		}
 		if admin, err = a.atController(ctx); err != nil {
-			return nil, err
+			return none, err
 		}
 	}
 	described, err := admin.DescribeTopics(ctx, TopicsOf(PartitionsOf(moves)), false)
 	if err != nil && !NotAuthorized(err) { // a hidden topic is one whose ISR is unknown
-		return nil, err
+		return none, err
 	}
 	brokers, err := LiveBrokers(ctx, admin)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	live := func(id kafka.BrokerID) bool { _, ok := brokers[id]; return ok }
 	markMoves(described, moving)
-	topics, movingTo, found := IndexTopics(described), indexMoves(moving), dangers{}
+	topics, movingTo := IndexTopics(described), indexMoves(moving)
+	v := moveVerdicts{dangers{}, map[kafka.TopicPartition][]kafka.BrokerID{}, live}
 	for _, m := range moves {
 		p, ok := topics.partition(m.Partition)
 		if !ok {
@@ -93,10 +116,12 @@ func MoveDangers(ctx context.Context, admin Reader, moves []zkpaths.Reassignment
 			target = p.Assignment().Original()
 		}
 		if err := moveDanger(p, target, live); err != nil {
-			found[m.Partition] = err
+			v.dangers[m.Partition] = err
+		} else if keepers := reassignment.Keepers(p.Assignment(), p.ISR, target); len(keepers) > 0 {
+			v.keepers[m.Partition] = keepers
 		}
 	}
-	return found, nil
+	return v, nil
 }
 
 // moveDanger says why p must not be reassigned to target and what to do instead, or returns nil.

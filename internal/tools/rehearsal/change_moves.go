@@ -91,8 +91,12 @@ const electFirst = "give the partition a leader with elect unclean first"
 func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.ReassignmentRow) {
 	losesLeader := make([]bool, len(rows))
 	for i, row := range rows {
+		if reassignment.CheckTarget(row.Target) != nil {
+			continue
+		}
 		p := r.state().Partition(row.Partition)
-		losesLeader[i] = reassignment.CheckTarget(row.Target) == nil && reassignment.CheckLeader(r.state(), p, p.Assignment.ReassignTo(row.Target)) != nil
+		losesLeader[i] = reassignment.CheckLeader(r.state(), p, p.Assignment.ReassignTo(row.Target)) != nil
+		r.checkKeepers(row)
 	}
 	r.checkRequestZnode()
 	r.report.route = Route(r.opts.ByZnode)

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -37,6 +39,24 @@ func (r *rehearsal) judgeSilentBrokers(change Change) {
 	}
 }
 
+// checkKeepers makes the check of "reassign execute" and "cancel" that no controller can make. Call it before the move.
+func (r *rehearsal) checkKeepers(row events.ReassignmentRow) {
+	if r.opts.ReadAgain == nil {
+		return
+	}
+	p := r.state().Partition(row.Partition)
+	if err := reassignment.CheckKeepers(reassignment.Keepers(p.Assignment, p.ISR, row.Target), r.state().Live, r.answers.Down); err != nil {
+		r.fail("would-lose-leader", row.Partition.String(), err.Error(), "rehearse again when one of them answers, or keep a replica on a broker that does")
+	}
+}
+
+// movesOff reports whether the change takes a partition's replica off a broker, while another in-sync one answers.
+func (r *rehearsal) movesOff(id kafka.BrokerID, tp kafka.TopicPartition, isr []kafka.BrokerID) bool {
+	answers := func(other kafka.BrokerID) bool { b := r.answers.Broker(other); return b != nil && b.Err == nil }
+	now := r.partition(tp).now
+	return len(now.Replicas) > 0 && !slices.Contains(now.Replicas, id) && slices.ContainsFunc(isr, answers)
+}
+
 // reliesOn returns the partitions that the change affects while it counts on a broker as an in-sync replica.
 func (r *rehearsal) reliesOn(id kafka.BrokerID, change Change) (tps []kafka.TopicPartition) {
 	leaving := leavingBrokers(change)
@@ -53,7 +73,7 @@ func (r *rehearsal) reliesOn(id kafka.BrokerID, change Change) (tps []kafka.Topi
 			}
 			tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
 			losesReplica := slices.ContainsFunc(p.Replicas, func(replica kafka.BrokerID) bool { return slices.Contains(leaving, replica) })
-			changes := position < 0 && r.report.Moves[tp.String()] != nil
+			changes := position < 0 && r.report.Moves[tp.String()] != nil && !r.movesOff(id, tp, p.State.Payload.ISR)
 			if losesReplica || changes {
 				tps = append(tps, tp)
 			}

@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,12 +47,22 @@ func TestSilentBrokerFailsOnlyAChangeThatReliesOnIt(t *testing.T) {
 		"it restarts first":                    {given(), Restart{ids{13, 12}}, warning},
 		"it stops":                             {given(), Stop{ids{13}}, warning},
 		"it is wiped":                          {given(), Wipe{ids{13}}, warning},
+		"its replica is moved off":             {given(), plan(pay0, 11, 12, 14), warning},
 		"a broker of other partitions stops":   {given(), Stop{ids{14}}, warning},
 		"a partition without it is reassigned": {given(), plan(log0, 11, 14), warning},
 	} {
 		t.Run(name, func(t *testing.T) {
 			found(t, run(t, c.tree, c.change, liveWithSilent(c.tree, brokermeta.ErrNoAnswer, 13)), c.want)
 		})
+	}
+}
+
+func TestPlanThatKeepsOnlyASilentBrokerFailsAsTheCommandDoes(t *testing.T) {
+	tree := given()
+	r := run(t, tree, plan(pay0, 13), liveWithSilent(tree, brokermeta.ErrUnreachable, 13))
+	refuses := func(f report.Finding) bool { return f.Name == "would-lose-leader" && f.Severity == report.Error }
+	if !slices.ContainsFunc(r.Findings, refuses) {
+		t.Errorf("%s: %v", r.Says, r.Findings)
 	}
 }
 

@@ -1,0 +1,70 @@
+package clusteradmin
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// pinged is an admin whose brokers give fixed replies. One with ErrNoAnswer hangs first.
+type pinged struct {
+	ByZnode
+	replies [3]error // of brokers 1 to 3
+}
+
+func (a pinged) pings(context.Context) (pings []ping, _ error) {
+	for i, reply := range a.replies {
+		pings = append(pings, ping{kafka.BrokerID(i + 1), func(ctx context.Context) error {
+			if reply == brokermeta.ErrNoAnswer {
+				ctx, cancel := context.WithTimeout(ctx, askTimeout)
+				defer cancel()
+				<-ctx.Done()
+			}
+			return reply
+		}})
+	}
+	return pings, nil
+}
+
+func TestSilentBrokerIsNotLive(t *testing.T) {
+	dead, hangs, needsLogin := brokermeta.ErrUnreachable, brokermeta.ErrNoAnswer, brokermeta.ErrNoListener
+	for name, c := range map[string]struct {
+		replies        [3]error
+		target         idList // of a partition on brokers 1 and 2
+		refused, waits bool
+	}{
+		"it keeps a dead one":           {[3]error{dead}, idList{1}, true, false},
+		"it keeps one that hangs":       {[3]error{hangs}, idList{1}, true, true},
+		"both are dead":                 {[3]error{dead, dead}, idList{1}, true, false},
+		"the others need a login":       {[3]error{dead, needsLogin, needsLogin}, idList{1}, true, false},
+		"only the keeper needs a login": {[3]error{needsLogin}, idList{1}, false, false},
+		"no broker can be reached":      {[3]error{dead, dead, dead}, idList{1}, false, false},
+		"a firewall drops everything":   {[3]error{hangs, hangs, hangs}, idList{1}, false, true},
+		"it leaves a dead one":          {[3]error{dead}, idList{2}, false, false},
+		"it leaves one that hangs":      {[3]error{hangs}, idList{2}, false, false},
+		"it copies first":               {[3]error{hangs, hangs, hangs}, idList{1, 3}, false, false},
+		"it only reorders":              {[3]error{hangs, hangs, hangs}, idList{2, 1}, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := treetest.Large(3, 0)
+				b.Topic("t", idList{1, 2})
+				admin, start := pinged{ByZnode{Store: adminzk.ReadOnly{Reader: b.Tree}}, c.replies}, time.Now()
+				_, err := guardMoves(t.Context(), admin, moveTo(0, c.target...))
+				if (err != nil) != c.refused || c.refused && errkind.Of(err) != errkind.Refused {
+					t.Errorf("got %v, want refused=%v", err, c.refused)
+				}
+				if waited := time.Since(start); (waited > 0) != c.waits {
+					t.Errorf("it has waited for %v", waited)
+				}
+			})
+		})
+	}
+}
