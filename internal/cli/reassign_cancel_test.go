@@ -67,10 +67,31 @@ func TestCancelThroughZooKeeperGoesToABrokersController(t *testing.T) {
 	testenv.Eventually(t, "no request is left for the next controller", func() bool { return !c.ZooKeeper.Exists(zkpaths.ReassignPartitions) })
 }
 
+func TestCancelReachesAMoveThatIsNotMarkedYet(t *testing.T) {
+	c := startWithBrokerAsController(t, zktest.Release("3.9"))
+	// The topic looks as it does when the controller has read the plan, but has not come to this partition.
+	c.want(`zk set --force /brokers/topics/pay {"version":2,"partitions":{"0":[1,2]}}`, 0, "")
+	c.want("reassign list -o json", 0, `"source": ?"znode"`)
+	withoutListener := (securedNodes{T: t}).file("security.protocol=SSL")
+	c.want("reassign cancel --all --command-config "+withoutListener, 4, "nothing was canceled")
+	c.want("reassign cancel --all", 0, "^pay-0  canceled$")
+	testenv.Eventually(t, "no request is left for the next controller", func() bool { return !c.ZooKeeper.Exists(zkpaths.ReassignPartitions) })
+}
+
+func TestCancelRewritesAnEntryThatTheControllerHasNotRead(t *testing.T) {
+	c := startWithBrokerAsController(t, zktest.Release("3.9"))
+	c.want("topics create log --replica-assignment 1", 0, "created")
+	c.settle("topics describe", `log +0 +1 `)
+	c.want(`zk set --force /admin/reassign_partitions {"version":1,"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"log","partition":0,"replicas":[2]}]}`, 0, "")
+	c.want("reassign cancel --all", 0, `^pay-0  canceled\nlog-0  cancellation requested$`)
+}
+
 func TestCancelBeforeKafka24WritesTheZnode(t *testing.T) {
 	for name, option := range map[string]zktest.Option{"release": zktest.Release("2.3"), "protocol": zktest.ProtocolVersion("2.3")} {
 		t.Run(name, func(t *testing.T) {
 			c := startWithBrokerAsController(t, option)
+			withoutListener := (securedNodes{T: t}).file("security.protocol=SSL")
+			c.want("reassign cancel - --dry-run --command-config "+withoutListener, 0, "^cancel pay-0")
 			c.want("reassign cancel -", 0, "^pay-0  cancellation requested$")
 		})
 	}
