@@ -50,6 +50,8 @@ type Difference struct {
 	Topic     string        // whose znodes it rests on, or ""
 	Zxid      int64         // the last change of those znodes
 	ID        kafka.TopicID // for TopicID: the one that the brokers have, if they tell
+
+	Awaited []kafka.BrokerID // for Stalled: the followers that are not known to have more than the high watermark
 }
 
 // Identity is the same in two checks only if neither side has changed in between.

@@ -25,11 +25,15 @@ func promptISR(answers *brokermeta.Cluster) bool {
 }
 
 func (c *comparer) addPartition(id kafka.BrokerID, kind Kind, tp kafka.TopicPartition, format string, args ...any) {
+	c.add(id, c.ofPartition(kind, tp, format, args...))
+}
+
+func (c *comparer) ofPartition(kind Kind, tp kafka.TopicPartition, format string, args ...any) Difference {
 	d := Difference{Kind: kind, About: tp.String(), Partition: tp, Topic: tp.Topic, Zxid: c.zk.Topic(tp.Topic).Stat.Mzxid, Says: fmt.Sprintf(format, args...)}
 	if p := c.zk.Partition(tp); p != nil {
 		d.Zxid = max(d.Zxid, p.State.Stat.Mzxid)
 	}
-	c.add(id, d)
+	return d
 }
 
 // otherTopic reports whether a broker has another topic of that name, whose partitions cannot be compared.
@@ -125,7 +129,13 @@ func (c *comparer) compareOffsets() {
 		}
 		// With a smaller ISR, Kafka may hold the high watermark on purpose.
 		if mark := u.Second.HighWatermark; mark == u.First.HighWatermark && mark < u.First.Ends[leader] && len(isr) == len(p.Replicas) {
-			c.addPartition(p.Leader(), Stalled, u.TopicPartition, "the high watermark stays at %d although the leader has more records, so writes with acks=all wait", mark)
+			d := c.ofPartition(Stalled, u.TopicPartition, "the high watermark stays at %d although the leader has more records, so writes with acks=all wait", mark)
+			for i, id := range p.Replicas {
+				if i != leader && u.Second.Ends[i] <= mark {
+					d.Awaited = append(d.Awaited, id)
+				}
+			}
+			c.add(p.Leader(), d)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // maxReadings allows a third reading for differences that only the second one had, as in doctor.
@@ -23,6 +24,7 @@ type reading struct {
 	answers  *brokermeta.Cluster // nil if the brokers were not asked
 	compared bool                // the Comparison was made
 	views.Comparison
+	stalls []views.Difference // taken out of the Comparison by setStallsAside
 }
 
 // confirmedReading returns the reading to rehearse on, and the differences that lasted.
@@ -30,8 +32,8 @@ type reading struct {
 // Each reading may come from another ZooKeeper server, so the brokers' agreement with one says nothing
 // about another. The result is the last reading that they did not contradict or, in a cluster that
 // keeps changing, the last of all. It is valid despite an error if ctx has ended.
-func confirmedReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, opts Options) (basis reading, lasting []views.Difference, _ error) {
-	last, err := newReading(ctx, tree, parts, opts)
+func confirmedReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, leaving []kafka.BrokerID, opts Options) (basis reading, lasting []views.Difference, _ error) {
+	last, err := newReading(ctx, tree, parts, leaving, opts)
 	if err != nil {
 		return last, nil, err
 	}
@@ -42,7 +44,7 @@ func confirmedReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.P
 	for n := 1; n < maxReadings && len(last.Differences) > 0 && lasting == nil; n++ {
 		var next reading
 		if tree, err = opts.ReadAgain(ctx); err == nil {
-			next, err = newReading(ctx, tree, parts, opts)
+			next, err = newReading(ctx, tree, parts, leaving, opts)
 		}
 		if err != nil {
 			return basis, nil, fmt.Errorf("check again whether the brokers agree with ZooKeeper: %w", err)
@@ -60,7 +62,7 @@ func confirmedReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.P
 }
 
 // newReading decodes tree and asks the brokers. It compares the two only if a difference can be checked again.
-func newReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, opts Options) (reading, error) {
+func newReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, leaving []kafka.BrokerID, opts Options) (reading, error) {
 	cluster, err := zkmeta.Read(ctx, tree)
 	r := reading{tree: tree, cluster: cluster}
 	if err != nil || opts.Ask == nil {
@@ -73,8 +75,18 @@ func newReading(ctx context.Context, tree *zkmeta.Tree, parts brokermeta.Parts, 
 	r.compared = r.answers != nil && opts.ReadAgain != nil && brokermeta.HasViews(cluster)
 	if r.compared {
 		r.Comparison = views.Compare(cluster, r.answers, time.Now())
+		r.setStallsAside(leaving)
 	}
 	return r, ctx.Err() // brokers that an interruption has silenced confirm nothing
+}
+
+// setStallsAside takes out the high watermarks that wait only for silent brokers which the change takes down. They cast
+// no doubt on the znodes, and the change is their remedy.
+func (r *reading) setStallsAside(leaving []kafka.BrokerID) {
+	silent := slicesx.Filter(leaving, func(id kafka.BrokerID) bool { return r.answers.Broker(id).Silent() })
+	explained := func(d views.Difference) bool { return len(d.Awaited) > 0 && len(kafka.Without(d.Awaited, silent)) == 0 }
+	r.stalls = slicesx.Filter(r.Differences, explained)
+	r.Differences = slices.DeleteFunc(r.Differences, explained)
 }
 
 // contradictions leaves out high watermarks that stand still, which ordinary traffic causes.

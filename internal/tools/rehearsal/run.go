@@ -41,7 +41,7 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 		return nil, errors.New("rehearsal: Options.Settings is not set; start from DefaultSettings")
 	}
 	parts := askedParts(change, opts)
-	basis, lasting, err := confirmedReading(ctx, tree, parts, opts)
+	basis, lasting, err := confirmedReading(ctx, tree, parts, leavingBrokers(change), opts)
 	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func Run(ctx context.Context, tree *zkmeta.Tree, change Change, opts Options) (*
 			r.carryOut(change)
 		}
 	}
-	r.judgeSilentBrokers(change)
+	r.judgeSilentBrokers(change, basis.stalls)
 	r.conclude()
 	return r.report, nil
 }

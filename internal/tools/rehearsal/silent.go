@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/views"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -21,7 +23,7 @@ func (r *rehearsal) noneAnswered() bool {
 }
 
 // judgeSilentBrokers reports the brokers of a live cluster that have not answered. Call it after the change.
-func (r *rehearsal) judgeSilentBrokers(change Change) {
+func (r *rehearsal) judgeSilentBrokers(change Change, stalls []views.Difference) {
 	if r.opts.ReadAgain == nil || r.noneAnswered() {
 		return
 	}
@@ -30,9 +32,13 @@ func (r *rehearsal) judgeSilentBrokers(change Change) {
 		if !answer.Silent() {
 			continue
 		}
+		stalled := slicesx.Filter(stalls, func(d views.Difference) bool { return slices.Contains(d.Awaited, b.ID) })
 		if tps := r.reliesOn(b.ID, change); tps != nil {
 			r.fail(notCompared, name, fmt.Sprintf("it may be down or hang, and the change relies on it as an in-sync replica of %s (%v)", humanize.List(tps), answer.Err),
 				"run doctor with the same flags, and rehearse again when the broker answers or has left the ISRs")
+		} else if len(stalled) > 0 {
+			r.warn(notCompared, name, fmt.Sprintf("it may be down or hang (%v), and writes to %s with acks=all wait for it", answer.Err, humanize.List(slicesx.Map(stalled, subjectOf))),
+				"run doctor with the same flags")
 		} else {
 			r.warn(notCompared, name, fmt.Sprintf("it may be down or hang (%v)", answer.Err), "run doctor with the same flags")
 		}

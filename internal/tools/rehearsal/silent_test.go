@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -63,6 +64,43 @@ func TestPlanThatKeepsOnlyASilentBrokerFailsAsTheCommandDoes(t *testing.T) {
 	refuses := func(f report.Finding) bool { return f.Name == "would-lose-leader" && f.Severity == report.Error }
 	if !slices.ContainsFunc(r.Findings, refuses) {
 		t.Errorf("%s: %v", r.Says, r.Findings)
+	}
+}
+
+func TestOnlyAStallThatTheNamedBrokerCausesIsAWarning(t *testing.T) {
+	const unknown = -1
+	for name, c := range map[string]struct {
+		ends   map[kafka.BrokerID]int64 // of the followers; the high watermark is 5, and the leader has 9
+		silent ids
+		change Change
+		want   string // "" is views-differ
+	}{
+		"it stops":                   {map[kafka.BrokerID]int64{13: unknown}, ids{13}, Stop{ids{13}}, "writes to pay-0 with acks=all wait for it"},
+		"it restarts":                {map[kafka.BrokerID]int64{13: unknown}, ids{13}, Restart{ids{13}}, "writes to pay-0 with acks=all wait for it"},
+		"another broker stops":       {map[kafka.BrokerID]int64{13: unknown}, ids{13}, Stop{ids{14}}, ""},
+		"it answers":                 {map[kafka.BrokerID]int64{13: 5}, nil, Stop{ids{13}}, ""},
+		"another follower is stuck":  {map[kafka.BrokerID]int64{13: unknown, 12: 5}, ids{13}, Stop{ids{13}}, ""},
+		"it has no replica of those": {nil, ids{14}, Stop{ids{14}}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tree := given(state(pay0, 11, 11, 12, 13))
+			o := liveWithSilent(tree, brokermeta.ErrNoAnswer, c.silent...)
+			ask := o.Ask
+			o.Ask = func(ctx context.Context, zk *zkmeta.Cluster, parts brokermeta.Parts) *brokermeta.Cluster {
+				answers, offsets := ask(ctx, zk, parts), brokermeta.Offsets{HighWatermark: 5}
+				for _, id := range zk.Partition(pay0).Replicas {
+					offsets.Ends = append(offsets.Ends, cmp.Or(c.ends[id], 9))
+				}
+				answers.Uneven = []brokermeta.Uneven{{TopicPartition: pay0, First: offsets, Second: offsets}}
+				return answers
+			}
+			r := run(t, tree, c.change, o)
+			differs := slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return f.Name == "views-differ" })
+			warns := slices.ContainsFunc(r.Findings, func(f report.Finding) bool { return strings.Contains(f.Says, c.want) })
+			if differs != (c.want == "") || !warns || (r.Exit == report.OK) == differs {
+				t.Errorf("exit %s: %v", r.Exit, r.Findings)
+			}
+		})
 	}
 }
 
