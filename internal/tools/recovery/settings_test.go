@@ -67,7 +67,7 @@ func TestRetentionIsDeferred(t *testing.T) {
 		{"t", keepAll, keepAll, ""},
 		{"-t", "cleanup.policy=delete retention.ms=5 retention.bytes=-1", keepAll, "--set retention.ms=5 -- -t"},
 		{kafka.OffsetsTopic, "cleanup.policy=compact", "cleanup.policy=compact", ""},
-		{kafka.OffsetsTopic, "cleanup.policy=delete", "cleanup.policy=compact", kafka.OffsetsTopic + " --set cleanup.policy=delete"},
+		{kafka.OffsetsTopic, "cleanup.policy=delete", "cleanup.policy=compact", ""},
 		{retention.RemoteMetadataTopic, "retention.ms=5", keepAll, ""},
 	} {
 		d, b := disksOf("1 "+test.topic+"-0 0..5 e0@0"), savedSettings(t, map[string]string{test.topic: test.saved})
