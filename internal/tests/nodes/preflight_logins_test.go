@@ -107,8 +107,8 @@ func TestPrefixedACLsAreRefusedBeforeProtocol2(t *testing.T) {
 		})
 		withRunRig(t, func(r runRig) {
 			plan := r.plan(1)
-			plan.Broker.Version = version
-			at := r.startBroker(plan, r.settings("node", nil))
+			plan.Broker.Version, plan.OffersRelease = version, true
+			at := r.brokerOfPlan(plan, r.settings("node", nil))
 			r.until("the broker is registered", func() bool { return r.node(zkpaths.BrokerPath(1)).Data != nil })
 			create(r, at)
 		})
