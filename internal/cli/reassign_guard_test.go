@@ -35,6 +35,11 @@ func TestCommandsKeepTheLastInSyncReplica(t *testing.T) {
 		}, "the only complete copy"},
 	} {
 		b := treetest.Large(3, 3)
+		for id := kafka.BrokerID(1); id <= 3; id++ { // registered by hand, so that nothing dials their made-up hosts
+			registration, _ := b.Get(zkpaths.BrokerPath(id))
+			b.Delete(registration.Path)
+			b.Set(registration.Path, registration.Data)
+		}
 		b.Topic("uno", treetest.IDs{4})
 		b.Set("/brokers/topics/uno", []byte(`{"version":2,"partitions":{"0":[4,2,3]},"adding_replicas":{"0":[2,3]},"removing_replicas":{}}`))
 		b.State("uno", 0, 2, 2)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 )
 
 // throttledReplicas returns a list of so many bytes, for a partition that no test moves.
@@ -28,24 +30,35 @@ func TestThrottleAtTheLimitOfTheProtocol(t *testing.T) {
 	const room = 32767 - len(",0:1,0:2")
 	c.want("topics alter pay"+setLeaders+throttledReplicas(room+1), 0, "altered")
 	before := c.tree()
-	for _, flag := range []string{"", " --dry-run", " --wait"} {
-		c.want(executeStdin+" --throttle 10MB"+flag, 4, `replicas of pay would exceed .*generate --batch`)
-		if c.tree() != before {
-			t.Fatalf("%q: the refused command has written to ZooKeeper", flag)
+	const refusal = `replicas of pay would exceed (?s:.*)generate\s+--batch`
+	for _, route := range []*toolCluster{c, c.byZnode()} {
+		for _, flag := range []string{"", " --dry-run", " --wait", " --force"} {
+			route.want(executeStdin+" --throttle 10MB"+flag, 4, refusal)
+			if c.tree() != before {
+				t.Fatalf("%s %q: the refused command has written to ZooKeeper", route.way, flag)
+			}
 		}
 	}
+	const rehearse = executeStdin + " --dry-run=rehearse"
+	c.byZnode().want(rehearse+" --throttle 10MB", 1, `plan-too-large`)
+	c.byZnode().want(rehearse, 0, "")
 	c.want("topics alter pay"+setLeaders+throttledReplicas(room), 0, "altered")
+	c.byZnode().want(rehearse+" --throttle 10MB", 0, "")
 	c.want(executeStdin+" --throttle 10MB", 0, "pay-0 +started")
 }
 
-func TestTooLongAThrottleByZnode(t *testing.T) {
+// Kafka's own tool can store such a list.
+func TestTooLongAThrottleIsRemovedByZnode(t *testing.T) {
 	t.Parallel()
 	c := startToolCluster(t, "--bootstrap-server")
 	c.want("topics create a b y z --replica-assignment 1"+setLeaders+"0:1", 0, "created")
-	c.want("topics alter pay"+setLeaders+throttledReplicas(32767), 0, "altered")
 	c.stdin = movePay("1,3")
-	const warning = `^warning: .* of pay would exceed .*only with --zookeeper`
-	c.byZnode().want(executeStdin+" --throttle 10MB", 0, warning)
+	c.want(executeStdin, 0, "started")
+	c.byZnode().want("topics alter pay"+setLeaders+throttledReplicas(32768), 0, "altered")
+	testenv.Eventually(t, "the brokers have the list", func() bool {
+		stdout, stderr, _ := c.call("topics describe pay")
+		return strings.Contains(stdout+stderr, "use --zookeeper")
+	})
 	c.settle(verifyStdin+" --preserve-throttles", "pay-0 +complete")
 
 	const culprit = `configuration of topic pay: .*use --zookeeper`
@@ -55,10 +68,6 @@ func TestTooLongAThrottleByZnode(t *testing.T) {
 	c.stdin = `{"partitions":[{"topic":"pay","partition":0,"replicas":[1,3]},{"topic":"z","partition":0,"replicas":[1]}]}`
 	c.want(verifyStdin, 1, `topic z: throttle removed(?s:.*)`+culprit+`|`+culprit+`(?s:.*)topic z: throttle removed`)
 	c.byZnode().want(verifyStdin, 0, "topics/pay: throttle removed")
-
-	c.want("topics alter pay"+setLeaders+throttledReplicas(32767), 0, "altered")
-	c.stdin = movePay("1,2")
-	c.byZnode().want(executeStdin+" --throttle 10MB --wait", 0, warning)
 }
 
 func TestTooLongASettingIsNotSent(t *testing.T) {

@@ -67,7 +67,11 @@ func nextCommands(cmd *cobra.Command, r *clusteradmin.Rollout) []string {
 	}
 	execute := func(plan string) string { return command("execute", plan, "throttle", dirRateFlag, "sizes") }
 	plan, dir := f.Text(cmdutil.PlanFlag), cmdutil.PlanFolder(cmd)
-	lines := []string{"to continue:", execute(plan)}
+	again := execute(plan)
+	if r.Force { // not for the rollback, which fills other disks
+		again += " --force"
+	}
+	lines := []string{"to continue:", again}
 	if batch, left := r.ThrottlesLeft(); left {
 		if len(r.Batches) > 1 { // verify would count the later batches as failed
 			plan = filepath.Join(dir, fmt.Sprintf("%03d.json", batch+1))

@@ -8,6 +8,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/rehearsal"
 )
 
@@ -20,6 +21,10 @@ func readReassign(cmd *cobra.Command, o *rehearsal.Options) (rehearsal.Change, e
 	f := cmdutil.FlagsOf(cmd)
 	if o.Throttle = f.Number("throttle"); o.Throttle <= 0 && o.Throttle != clusteradmin.NoThrottle {
 		return nil, cmdutil.UsageError("--throttle %d: give at least 1 byte a second, or leave it out", o.Throttle)
+	}
+	o.Force = f.On("force")
+	if dir := cmdutil.PlanFolder(cmd); dir != "" {
+		o.Batches, _ = planfile.ReadBatches(dir) // if they are faulty, the whole plan can still be rehearsed
 	}
 	moves, err := cmdutil.CheckPlanFile(cmd, o)
 	if err == nil {

@@ -28,6 +28,12 @@ func (v *session) planMove(ctx context.Context, f *form) (*Plan, error) {
 	if slices.Equal(now.Replicas, target) && !now.Reassigning() {
 		return nil, fmt.Errorf("%s is on %s already; give other brokers or another order", tp, humanize.BrokerList(target))
 	}
+	err = v.withBrokers(func(brokers clusteradmin.ByRequest) error {
+		return clusteradmin.CheckSpace(ctx, v.admin(), brokers, []zkpaths.Reassignment{{Partition: tp, Replicas: target}})
+	})
+	if err != nil {
+		return nil, err
+	}
 	p := v.movePlan(tp, target)
 	p.Title, p.Says = fmt.Sprintf("Reassign %s from %s to %s", tp, humanize.BrokerList(now.Replicas), humanize.BrokerList(target)), f.action.Explains
 	p.Note = `"zkcontroller reassign execute" writes the same JSON from a file, and can throttle the copying.`
@@ -101,7 +107,7 @@ func (v *session) planElect(ctx context.Context, f *form) (*Plan, error) {
 // planUnclean completes p with the elections that "elect unclean" would hold.
 func (v *session) planUnclean(ctx context.Context, p *Plan, tps []kafka.TopicPartition) error {
 	var change clusteradmin.Change
-	err := v.withBrokers(func(admin clusteradmin.Admin) (err error) {
+	err := v.withBrokers(func(admin clusteradmin.ByRequest) (err error) {
 		change, err = clusteradmin.PrepareLongestElection(ctx, admin, tps)
 		return err
 	})
@@ -114,7 +120,7 @@ func (v *session) planUnclean(ctx context.Context, p *Plan, tps []kafka.TopicPar
 		p.Note += " Where no replica is known to have the longest log, no leader is elected."
 	}
 	p.act = func(ctx context.Context, v *session) error {
-		return v.withBrokers(func(admin clusteradmin.Admin) error {
+		return v.withBrokers(func(admin clusteradmin.ByRequest) error {
 			results, err := change.Apply(ctx, admin)
 			if err != nil {
 				err = fmt.Errorf("ask the controller for the election: %w", err)
@@ -136,7 +142,7 @@ func noLeader(results []clusteradmin.Result) error {
 }
 
 // withBrokers calls f with what the command line uses with --bootstrap-server.
-func (v *session) withBrokers(f func(clusteradmin.Admin) error) error {
+func (v *session) withBrokers(f func(clusteradmin.ByRequest) error) error {
 	client, err := newClient(v.ClientAccess())
 	if err != nil {
 		return err

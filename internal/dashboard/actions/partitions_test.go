@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/node/cluster"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -42,6 +43,31 @@ func TestMoveKeepsAReplicaThatAnswers(t *testing.T) {
 			t.Errorf("got %v, want %q", err, refusal)
 		}
 		r.do("move", "partition=t-0&replicas=7,8")
+	})
+}
+
+func TestAMoveThatCannotFitIsRefused(t *testing.T) {
+	onDisk := func(o *cluster.ClusterOptions) {
+		for i := range o.Brokers {
+			b := &o.Brokers[i]
+			b.LogDirs = []string{t.TempDir()}
+			b.Broker.Logs.Dirs = b.LogDirs
+		}
+	}
+	t.Setenv(testhook.DiskSpaceVariable, "1000000 10")
+	synctest.Test(t, func(t *testing.T) {
+		r := inMemory(t, "3.9", time.Second, onDisk)
+		r.check(r.cluster.CreateTopic(t.Context(), cluster.Topic{Name: "t", Partitions: 1, Replication: 1}))
+		const move = "partition=t-0&replicas=7,8,20"
+		r.plan("move", move) // an empty partition fits
+		access := r.cluster.ClientAccess()
+		producer := must(kgo.NewClient(kgo.SeedBrokers(access.Brokers...), kgo.Dialer(access.Dial), kgo.DisableIdempotentWrite()))
+		defer producer.Close()
+		r.check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr())
+		_, err := r.Plan(t.Context(), "move", must(url.ParseQuery(move)))
+		if text := fmt.Sprint(err); !strings.Contains(text, "would-fill-disk") || strings.Contains(text, "--force") {
+			t.Error(err)
+		}
 	})
 }
 

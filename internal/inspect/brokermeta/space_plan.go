@@ -17,20 +17,36 @@ import (
 // Shortage is a broker whose disk a plan of reassignments may fill.
 type Shortage struct {
 	Broker  kafka.BrokerID
-	Certain bool // the copies fit under no choice
+	Certain bool // the copies fit under no choice, and the plan would start one of them
 	Says    string
+}
+
+func (s Shortage) String() string {
+	return fmt.Sprintf("broker %d: %s; %s", s.Broker, s.Says, ShortageRemedy)
 }
 
 // ShortageRemedy is the advice for every Shortage.
 const ShortageRemedy = "make room first, or choose another broker; a full disk takes all its replicas offline"
 
-// Shortages returns the brokers that may lack room for a plan, and what could not be checked. dirs has the
-// log directories that the plan names. c is nil if the brokers were not asked.
+// Shortages returns the brokers that may lack room for the batches of a plan, and what could not be checked.
+// dirs has the log directories that the plan names. c is nil if the brokers were not asked.
 //
 // Brokers say neither which directories share a volume nor which gets a new replica, and reassignments
 // end in any order. So a shortage is certain only if the best case fails, and possible if the worst one does.
-func (c *Cluster) Shortages(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, dirs map[kafka.TopicPartition]map[kafka.BrokerID]string) (found []Shortage, gaps []report.Gap) {
-	changes := c.diskChanges(zk, moves, dirs)
+func (c *Cluster) Shortages(zk *zkmeta.Cluster, batches [][]zkpaths.Reassignment, dirs map[kafka.TopicPartition]map[kafka.BrokerID]string) (found []Shortage, gaps []report.Gap) {
+	current, future := c.storedLogs(slices.Concat(batches...))
+	changes, worst := diskChanges{}, map[kafka.BrokerID]Shortage{}
+	for _, moves := range batches { // a batch can use the room that earlier ones free, but not that of later ones
+		for id := range changes.add(zk, moves, dirs, current, future) {
+			b := c.Broker(id)
+			if b == nil || b.omitsSpace() || worst[id].Certain {
+				continue
+			}
+			if shortage, short := changes[id].shortage(b); short {
+				worst[id] = shortage
+			}
+		}
+	}
 	var notAsked, tooOld, unsized []kafka.BrokerID
 	for _, id := range slices.Sorted(maps.Keys(changes)) {
 		b, change := c.Broker(id), changes[id]
@@ -41,7 +57,7 @@ func (c *Cluster) Shortages(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, di
 		case b.omitsSpace():
 			tooOld = append(tooOld, id)
 		default:
-			if shortage, short := change.shortage(b); short {
+			if shortage, short := worst[id]; short {
 				found = append(found, shortage)
 			}
 			if change.unsized {
@@ -49,11 +65,7 @@ func (c *Cluster) Shortages(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, di
 			}
 		}
 	}
-	how := "use df"
-	if c == nil {
-		how = "rehearse the plan on the live cluster, without --probe=false"
-	}
-	gaps = append(spaceGaps(notAsked, how), spaceGaps(tooOld, reportedSince)...)
+	gaps = append(spaceGaps(notAsked, "use df"), spaceGaps(tooOld, reportedSince)...)
 	if unsized != nil {
 		gaps = append(gaps, report.Gap{What: "whether all copies fit on " + humanize.Brokers(unsized) + ", since some leaders report no size", How: "run doctor"})
 	}
@@ -68,9 +80,10 @@ type diskChange struct {
 }
 
 type replicaCopy struct {
-	size int64
-	dir  string    // "" if the broker chooses
-	from storedLog // in a move between the broker's own directories
+	size  int64
+	begun bool      // by an earlier plan
+	dir   string    // "" if the broker chooses
+	from  storedLog // in a move between the broker's own directories
 }
 
 type storedLog struct {
@@ -78,15 +91,18 @@ type storedLog struct {
 	size, volume int64
 }
 
-func (c *Cluster) diskChanges(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, dirs map[kafka.TopicPartition]map[kafka.BrokerID]string) map[kafka.BrokerID]*diskChange {
-	changes := map[kafka.BrokerID]*diskChange{}
+type diskChanges map[kafka.BrokerID]*diskChange
+
+// add adds what moves copy and delete, and returns the brokers that get a copy.
+func (changes diskChanges) add(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, dirs map[kafka.TopicPartition]map[kafka.BrokerID]string,
+	current, future map[kafka.PartitionReplica]storedLog) (receivers map[kafka.BrokerID]bool) {
+	receivers = map[kafka.BrokerID]bool{}
 	on := func(id kafka.BrokerID) *diskChange {
 		if changes[id] == nil {
 			changes[id] = &diskChange{freed: map[int64]int64{}}
 		}
 		return changes[id]
 	}
-	current, future := c.storedLogs(moves)
 	for _, m := range moves {
 		p := zk.Partition(m.Partition)
 		if p == nil {
@@ -105,15 +121,18 @@ func (c *Cluster) diskChanges(zk *zkmeta.Cluster, moves []zkpaths.Reassignment, 
 			switch {
 			case !slices.Contains(p.Original(), id):
 				leader, sized := current[replica(p.Leader())]
-				change.copies = append(change.copies, replicaCopy{size: max(0, leader.size-log.size), dir: cmp.Or(dir, log.dir)})
+				change.copies = append(change.copies, replicaCopy{size: max(0, leader.size-log.size), begun: slices.Contains(p.Adding, id), dir: cmp.Or(dir, log.dir)})
 				change.unsized = change.unsized || !sized
+				receivers[id] = true
 			case dir != "" && dir != log.dir:
-				change.copies = append(change.copies, replicaCopy{size: max(0, log.size-future[replica(id)].size), dir: dir, from: log})
+				copied, begun := future[replica(id)]
+				change.copies = append(change.copies, replicaCopy{size: max(0, log.size-copied.size), begun: begun, dir: dir, from: log})
 				change.freed[log.volume] += log.size
+				receivers[id] = true
 			}
 		}
 	}
-	return changes
+	return receivers
 }
 
 // storedLogs returns the logs of the partitions that move, and their copies in other log directories.
@@ -158,12 +177,14 @@ func (c *diskChange) shortage(b *Broker) (_ Shortage, short bool) {
 	if len(tight) == 0 {
 		return Shortage{}, false
 	}
-	certain, outcome := !c.mayFit(disks, into, total), "may fill a disk"
-	if certain {
+	tooLarge, outcome := !c.mayFit(disks, into, total), "may fill a disk"
+	if tooLarge {
 		outcome = "cannot fit"
 	}
 	says := fmt.Sprintf("it would get %s, which %s: %s", humanize.Bytes(total), outcome, humanize.List(slicesx.Map(tight, LogDir.Space)))
-	return Shortage{b.ID, certain, says}, true
+	// Repeating a running plan is how its throttle is lowered, and refusing that would stop no copy.
+	startsCopy := slices.ContainsFunc(c.copies, func(r replicaCopy) bool { return !r.begun })
+	return Shortage{b.ID, tooLarge && startsCopy, says}, true
 }
 
 // mayFit tries the best case: no directory takes room from another, and deletions come first.

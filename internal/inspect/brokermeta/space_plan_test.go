@@ -56,7 +56,7 @@ func TestShortages(t *testing.T) {
 			moves = append(moves, zkpaths.Reassignment{Partition: tp(n), Replicas: treetest.IDs{id}})
 			dirs[tp(n)] = map[kafka.BrokerID]string{id: c.dir}
 		}
-		shortages, gaps := answers.Shortages(zk, moves, dirs)
+		shortages, gaps := answers.Shortages(zk, [][]zkpaths.Reassignment{moves}, dirs)
 		got := ""
 		for _, s := range shortages {
 			got += s.Says
@@ -71,4 +71,29 @@ func TestShortages(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+// Broker 2 has room for t-0 only after t-1 has left it.
+func TestShortagesOfBatchesAndRunningMoves(t *testing.T) {
+	tree := treetest.New()
+	tree.Topic("t", treetest.IDs{1}, treetest.IDs{2})
+	zk, err := zkmeta.Read(t.Context(), tree.Tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	arrives := zkpaths.Reassignment{Partition: kafka.TopicPartition{Topic: "t"}, Replicas: treetest.IDs{2}}
+	leaves := zkpaths.Reassignment{Partition: kafka.TopicPartition{Topic: "t", Partition: 1}, Replicas: treetest.IDs{1}}
+	disk := func(has zkpaths.Reassignment, free int64) []LogDir {
+		return []LogDir{{Path: "/a", Replicas: []Replica{{TopicPartition: has.Partition, Size: 300}}, Volume: Volume{1000, free}}}
+	}
+	answers := &Cluster{Brokers: []Broker{{ID: 1, LogDirs: Known(disk(arrives, 700))}, {ID: 2, LogDirs: Known(disk(leaves, 100))}}}
+	want := func(name string, certain bool, batches ...[]zkpaths.Reassignment) {
+		if found, _ := answers.Shortages(zk, batches, nil); len(found) != 1 || found[0].Certain != certain {
+			t.Errorf("%s: got %#v, want one with Certain %t", name, found, certain)
+		}
+	}
+	want("the first batch frees room", false, []zkpaths.Reassignment{leaves}, []zkpaths.Reassignment{arrives})
+	want("room is freed too late", true, []zkpaths.Reassignment{arrives}, []zkpaths.Reassignment{leaves})
+	zk.Partition(arrives.Partition).ReplicaAssignment = kafka.ReplicaAssignment{Replicas: treetest.IDs{2, 1}, Adding: treetest.IDs{2}, Removing: treetest.IDs{1}}
+	want("the copy is running already", false, []zkpaths.Reassignment{arrives})
 }

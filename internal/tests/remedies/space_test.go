@@ -24,14 +24,32 @@ func TestAllToolsSeeAFullDisk(t *testing.T) {
 
 		s.t.Setenv(testhook.DiskSpaceVariable, "1000000 10")
 		s.says(rehearse, 1, `^not safe: broker 14: .* cannot fit`)
-		for flag, want := range map[string]string{
-			"--bootstrap-server=broker-11:9092": "warning: broker 14: it would get",
-			"--zookeeper=" + zooKeeperAddress:   "not checked: the free disk space of broker 14",
-		} {
-			if _, stderr, _ := s.call(nil, "reassign", "execute", "plan.json", "--dry-run", flag); !strings.Contains(stderr, want) {
-				s.t.Errorf("with %s, reassign does not say %q:\n%s", flag, want, stderr)
+		const execute = "reassign execute plan.json"
+		s.says(execute+" --dry-run=rehearse --force", 0, `^possible, with warnings.* would-fill-disk broker 14`)
+		for _, route := range []string{"--bootstrap-server=broker-11:9092", "--zookeeper=" + zooKeeperAddress} {
+			for _, c := range []struct {
+				flags string
+				code  int
+				says  string
+			}{
+				{"", 4, "--force starts the plan anyway"},
+				{"--dry-run", 4, "would-fill-disk"},
+				{"--wait --throttle 1MB", 4, "broker 14: it would get"},
+				{"--dry-run --force", 0, "warning: broker 14: it would get"},
+			} {
+				_, stderr, code := s.call(nil, strings.Fields(execute+" "+route+" "+c.flags)...)
+				if code != c.code || !strings.Contains(stderr, c.says) {
+					s.t.Errorf("%s %s: exit code %d, want %d and %q:\n%s", route, c.flags, code, c.code, c.says, stderr)
+				}
 			}
 		}
+		s.says(execute+" --force --wait", 0, `complete`)
+	})
+	onScene(t, kafka.V3_9IV0, "ab", func(s scene) { // a disk that only may fill is no reason to refuse
+		plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: s.first(), Replicas: s.ids("ad")}})
+		s.must(os.WriteFile("plan.json", plan, 0o600))
+		s.t.Setenv(testhook.DiskSpaceVariable, "1000000 40000")
+		s.says("reassign execute plan.json --wait", 0, `complete`)
 	})
 	onScene(t, kafka.V2_8IV1, "ab", func(s scene) {
 		s.says("doctor --probe", 0, `not checked: the free disk space of brokers 11, 12, 13 and 14`)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -74,12 +75,10 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 	var t throttles
 	if rate != NoThrottle {
 		t = throttlesFor(moves, topics, live, rate)
-		warnings, err := t.checkLength(ctx, admin)
-		if err != nil {
+		if err := t.checkLength(ctx, admin); err != nil {
 			return Change{}, err
 		}
 		c.Notes = append(c.Notes, fmt.Sprintf(`throttle of %d bytes a second, until "reassign verify" removes it`, rate))
-		c.Notes = append(c.Notes, warnings...)
 	}
 	c.Apply = func(ctx context.Context, admin Admin) ([]Result, error) {
 		if a, ok := admin.(ByRequest); ok && a.validateOnly && invalid != nil {
@@ -91,6 +90,11 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 		return startThrottled(ctx, admin, moves, t)
 	}
 	return addDirMoves(ctx, admin, moves, c)
+}
+
+// RefuseAll returns the change of moves that err has refused as a whole.
+func RefuseAll(moves []zkpaths.Reassignment, err error) Change {
+	return Change{Refusals: slicesx.Map(moves, func(m zkpaths.Reassignment) Result { return ResultOf(m.Partition.String(), "", err) })}
 }
 
 // describeMoves returns a change with the steps of moves.

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -24,18 +24,14 @@ import (
 
 // AskSizes fills in missing sizes if admin can ask brokers. A failure is only a warning.
 func AskSizes(ctx context.Context, admin Admin, on *reassignplan.Conditions, notes io.Writer) {
-	if on.Sizes == nil {
-		askLogDirs(ctx, admin, on, notes)
+	if a, ok := admin.(ByRequest); ok && on.Sizes == nil {
+		askLogDirs(ctx, a, on, notes)
 	}
 }
 
-// askLogDirs is AskSizes, but always asks. It returns the answers, or nil if admin cannot ask brokers.
-func askLogDirs(ctx context.Context, admin Admin, on *reassignplan.Conditions, notes io.Writer) *brokermeta.Cluster {
-	a, ok := admin.(ByRequest)
-	if !ok {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout/4, 3*time.Second))
+// askLogDirs is AskSizes, but always asks, and returns the answers.
+func askLogDirs(ctx context.Context, a ByRequest, on *reassignplan.Conditions, notes io.Writer) *brokermeta.Cluster {
+	ctx, cancel := context.WithTimeout(ctx, logDirsTimeout(a.Timeout))
 	defer cancel()
 	answers, err := a.logDirs(ctx)
 	switch {
@@ -48,28 +44,37 @@ func askLogDirs(ctx context.Context, admin Admin, on *reassignplan.Conditions, n
 	return answers
 }
 
-// PrintCost prints and returns the cost of moves, and warns if they may fill a disk. If the cost is
-// unknown, the moves can still start.
-func PrintCost(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, on reassignplan.Conditions, w io.Writer) reassignplan.Cost {
+// CheckCost prints and returns the cost of a plan, and warns if it may fill a disk. It refuses a plan
+// that cannot fit, unless force is set. If the cost or the room is unknown, the plan can still start.
+func CheckCost(ctx context.Context, admin Admin, batches [][]zkpaths.Reassignment, on reassignplan.Conditions, force bool, w io.Writer) (reassignplan.Cost, error) {
+	moves := slices.Concat(batches...)
 	warnOfConnections(ctx, admin, moves, w)
 	c, err := ReadCluster(ctx, admin, TopicsOf(PartitionsOf(moves)))
 	if err != nil {
 		fmt.Fprint(w, report.Wrap("the cost is unknown: ", "  ", err.Error()))
-		return reassignplan.Cost{}
+		return reassignplan.Cost{}, nil
 	}
-	_, on.ByZnode = admin.(ByZnode)
-	answers := askLogDirs(ctx, admin, &on, w)
+	var answers *brokermeta.Cluster
+	var dirs planfile.LogDirs
+	switch a := admin.(type) {
+	case ByRequest:
+		answers, dirs = askLogDirs(ctx, a, &on, w), a.DirPlan.Dirs
+	case ByZnode:
+		answers, on.ByZnode = a.logDirsOf(ctx, copyingBrokers(c, moves)), true
+	}
+	shortages, gaps := answers.Shortages(c, batches, dirs)
+	if err := refuseShortages(shortages); err != nil && !force {
+		return reassignplan.Cost{}, err
+	}
 	cost := reassignplan.Estimate(ctx, c, moves, on)
 	WriteCost(w, cost)
-	byRequest, _ := admin.(ByRequest)
-	shortages, gaps := answers.Shortages(c, moves, byRequest.DirPlan.Dirs)
 	for _, s := range shortages {
-		fmt.Fprint(w, report.Wrap("warning: ", "  ", fmt.Sprintf("broker %d: %s; %s", s.Broker, s.Says, brokermeta.ShortageRemedy)))
+		fmt.Fprint(w, report.Wrap("warning: ", "  ", s.String()))
 	}
 	for _, gap := range gaps {
 		fmt.Fprint(w, report.Wrap("not checked: ", "  ", gap.What+"; "+gap.How))
 	}
-	return cost
+	return cost, nil
 }
 
 // WriteCost breaks lines only between clauses, so a number stays with its unit.

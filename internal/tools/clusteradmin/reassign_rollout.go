@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
@@ -23,6 +24,7 @@ type Rollout struct {
 	Batches    [][]zkpaths.Reassignment
 	Back       []zkpaths.Reassignment // see Drain
 	Additional bool                   // start although other moves are in progress
+	Force      bool                   // start although the plan cannot fit on a disk
 	Conditions reassignplan.Conditions
 	DirPlan    DirPlan
 	// Step calls do within a time limit, and connects again if the connection was lost.
@@ -106,7 +108,7 @@ func (r *Rollout) Prepare(ctx context.Context, admin Admin) (c Change, _ error) 
 	if err := checkPlan(s.pending, s.topics, s.live); err != nil {
 		return c, err
 	}
-	if err := r.throttle.checkBatches(admin, r.Batches, s); err != nil {
+	if err := r.throttle.checkBatches(r.Batches, s); err != nil {
 		return c, err
 	}
 	brokers := maps.Clone(s.live)
@@ -127,7 +129,11 @@ func (r *Rollout) Prepare(ctx context.Context, admin Admin) (c Change, _ error) 
 		fmt.Fprintf(w, "%d of %s already done, %d in progress\n", len(all)-len(rest), humanize.Counted(len(all), "reassignment"), len(s.running))
 	}
 	if len(rest) > 0 {
-		r.progress = newMoveProgress(w, rest, PrintCost(ctx, admin, rest, r.Conditions, w))
+		cost, err := CheckCost(ctx, admin, restrictBatches(r.Batches, rest), r.Conditions, r.Force, w)
+		if err != nil {
+			return c, err
+		}
+		r.progress = newMoveProgress(w, rest, cost)
 		r.progress.terminal = r.Terminal
 	}
 	if len(s.pending) > 0 {
@@ -156,7 +162,7 @@ func (r *Rollout) runBatch(ctx context.Context, i int) error {
 	r.moving = err != nil || len(s.running) > 0
 	if err == nil && len(s.running) > 0 {
 		err = r.follow(ctx, s.running, func(ctx context.Context, admin Admin) ([]Result, error) {
-			if err := r.throttle.acquire(ctx, admin, s.running, s, true, r.Notes); err != nil {
+			if err := r.throttle.acquire(ctx, admin, s.running, s, true); err != nil {
 				return nil, err
 			}
 			return resumeDirMoves(ctx, admin, s.running)
@@ -173,7 +179,7 @@ func (r *Rollout) runBatch(ctx context.Context, i int) error {
 		}
 		c, err := PrepareMoves(ctx, admin, s.pending, r.Additional, NoThrottle)
 		if err == nil {
-			err = r.throttle.acquire(ctx, admin, s.pending, s, false, r.Notes)
+			err = r.throttle.acquire(ctx, admin, s.pending, s, false)
 		}
 		if err != nil {
 			return nil, err
@@ -353,6 +359,14 @@ func missingBrokers(ids []kafka.BrokerID, moves []zkpaths.Reassignment, live map
 	}
 	slices.Sort(ids)
 	return humanize.Brokers(slices.Compact(ids))
+}
+
+// restrictBatches returns the batches with only the partitions of moves.
+func restrictBatches(batches [][]zkpaths.Reassignment, moves []zkpaths.Reassignment) [][]zkpaths.Reassignment {
+	keep := partitionSet(moves)
+	return slicesx.Map(batches, func(batch []zkpaths.Reassignment) []zkpaths.Reassignment {
+		return slicesx.Filter(batch, func(m zkpaths.Reassignment) bool { return keep[m.Partition] })
+	})
 }
 
 func partitionSet(moves []zkpaths.Reassignment) map[kafka.TopicPartition]bool {

@@ -7,20 +7,19 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/rules/placement"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Kafka's tool sets these keys for a throttled move and removes them afterwards.
 const (
-	leaderReplicasKey   = "leader.replication.throttled.replicas"
-	followerReplicasKey = "follower.replication.throttled.replicas"
+	leaderReplicasKey   = reassignment.LeaderReplicasKey
+	followerReplicasKey = reassignment.FollowerReplicasKey
 	leaderRateKey       = "leader.replication.throttled.rate"
 	followerRateKey     = "follower.replication.throttled.rate"
 	logDirRateKey       = "replica.alter.log.dirs.io.max.bytes.per.second"
@@ -71,39 +70,31 @@ type throttles map[entity]map[string][]string
 func throttlesFor(moves []zkpaths.Reassignment, topics TopicIndex, live map[kafka.BrokerID]placement.BrokerRack, rate int64) throttles {
 	value := []string{strconv.FormatInt(rate, 10)}
 	t, rates := throttles{}, map[string][]string{leaderRateKey: value, followerRateKey: value}
-	limit := func(tp kafka.TopicPartition, key string, replicas []kafka.BrokerID) {
-		topic := entity{topic: tp.Topic}
-		if t[topic] == nil {
-			t[topic] = map[string][]string{}
-		}
-		for _, id := range replicas {
-			t[topic][key] = append(t[topic][key], fmt.Sprintf("%d:%d", tp.Partition, id))
+	replicas := reassignment.ThrottledReplicas{}
+	for _, m := range moves {
+		p, _ := topics.partition(m.Partition)
+		sources := p.Assignment().Original()
+		replicas.Add(m.Partition, sources, m.Replicas)
+		for _, id := range slices.Concat(sources, m.Replicas) {
 			if _, ok := live[id]; ok {
 				t[entity{broker: id}] = rates
 			}
 		}
 	}
-	for _, m := range moves {
-		p, _ := topics.partition(m.Partition)
-		sources := p.Assignment().Original()
-		limit(m.Partition, leaderReplicasKey, sources)
-		limit(m.Partition, followerReplicasKey, kafka.Without(m.Replicas, sources))
+	for topic, lists := range replicas {
+		t[entity{topic: topic}] = lists
 	}
 	return t
 }
 
-// set is an editFunc. Replicas join those that are throttled already, which may
-// belong to other moves.
+// set is an editFunc.
 func (t throttles) set(e entity, settings map[string]string) {
 	for key, values := range t[e] {
-		if e.topic != "" {
-			have := strings.Fields(strings.ReplaceAll(settings[key], ",", " "))
-			if slices.Contains(have, "*") {
-				continue
-			}
-			values = slicesx.Distinct(append(have, values...))
+		if e.topic == "" {
+			settings[key] = values[0]
+		} else {
+			settings[key] = reassignment.JoinThrottled(settings[key], values)
 		}
-		settings[key] = strings.Join(values, ",")
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -25,22 +24,18 @@ type throttleLease struct {
 
 // acquire throttles moves. If they are running already, the settings it finds are
 // those of an earlier run, and release does not restore them.
-func (l *throttleLease) acquire(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, s moveState, running bool, notes io.Writer) error {
+func (l *throttleLease) acquire(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, s moveState, running bool) error {
 	if l.rate == NoThrottle {
 		return nil
 	}
 	t := throttlesFor(moves, s.topics, s.live, l.rate)
-	warnings, err := t.checkLength(ctx, admin)
-	if err != nil {
+	if err := t.checkLength(ctx, admin); err != nil {
 		return err
-	}
-	for _, warning := range warnings {
-		report.PrintLine(notes, warning)
 	}
 	if l.held = true; l.before == nil {
 		l.before = map[entity]map[string]string{}
 	}
-	_, err = admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), func(e entity, settings map[string]string) {
+	_, err := admin.editThrottles(ctx, slices.Collect(maps.Keys(t)), func(e entity, settings map[string]string) {
 		// Noted before the write, which may take effect even if it reports an error.
 		// A rate that an earlier batch had to leave is not one to restore.
 		_, noted := l.before[e]

@@ -18,18 +18,16 @@ func TestEachBatchOfAWideTopicIsCheckedAtTheStart(t *testing.T) {
 	}
 	lopsided := [][]zkpaths.Reassignment{moves[:10], moves[10:]}
 	for name, c := range map[string]struct {
-		admin   Admin
 		batches [][]zkpaths.Reassignment
 		pending []zkpaths.Reassignment
 		refused bool
 	}{
-		"the last batch is too large": {ByRequest{}, lopsided, moves, true},
-		"half of it is done":          {ByRequest{}, lopsided, moves[1000:], false},
-		"by znode":                    {ByZnode{}, lopsided, moves, false},
-		"even batches":                {ByRequest{}, slices.Collect(slices.Chunk(moves, 1000)), moves, false},
+		"the last batch is too large": {lopsided, moves, true},
+		"half of it is done":          {lopsided, moves[1000:], false},
+		"even batches":                {slices.Collect(slices.Chunk(moves, 1000)), moves, false},
 	} {
 		lease := throttleLease{rate: 1000}
-		err := lease.checkBatches(c.admin, c.batches, moveState{pending: c.pending, topics: IndexTopics([]Topic{wide})})
+		err := lease.checkBatches(c.batches, moveState{pending: c.pending, topics: IndexTopics([]Topic{wide})})
 		if refused := errkind.Of(err) == errkind.Refused; refused != c.refused {
 			t.Errorf("%s: %v", name, err)
 		}

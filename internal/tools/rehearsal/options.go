@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // A Change is one of [Reassign], [Cancel], [Elect], [Stop], [Lose], [Restart],
@@ -36,6 +37,9 @@ type Options struct {
 	ByZnode  bool // write a znode instead of sending a request
 
 	LogDirs planfile.LogDirs // that the plan of a Reassign names
+	// Batches has the order in which that plan runs, for the checks of disks and throttles. nil is one batch.
+	Batches [][]zkpaths.Reassignment
+	Force   bool // a plan that cannot fit is only a warning
 
 	Sizes    map[kafka.TopicPartition]int64 // in bytes
 	Throttle int64                          // bytes a second for each broker; none unless positive

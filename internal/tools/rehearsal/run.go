@@ -77,6 +77,7 @@ func (r *rehearsal) checkInput(change Change) bool {
 	}
 	r.reportHidden()
 	r.reportProtocols(change)
+	r.checkThrottles(change)
 	if c := r.report.Controller; c != nil && c.KRaft {
 		return r.underKRaft(change) && ok
 	}
