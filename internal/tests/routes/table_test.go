@@ -1,0 +1,186 @@
+package routes
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+)
+
+type row struct {
+	name           string
+	topic          string // that the harm is done to
+	freeBytes      int    // see startCluster
+	setUp          func(*cluster)
+	harm, neighbor change
+	refusal        string            // a pattern
+	excuses        map[string]excuse // by route
+}
+
+// An excuse says why a route does not refuse a harm. The test checks its verdict, so that it cannot go stale.
+type excuse struct {
+	verdict verdict
+	because string
+}
+
+var (
+	znodesOnly     = excuse{accepted, "this route judges by the znodes alone, and only the brokers know"}
+	noSettingsForm = excuse{noSuchWay, "no form changes a topic's settings"}
+)
+
+const offsets = "__consumer_offsets"
+
+var table = []row{
+	{
+		name: "move to a broker that has just died", topic: "t",
+		setUp: func(c *cluster) {
+			c.create("t --replica-assignment 3:4")
+			c.crash(4)
+		},
+		harm: move("t", "4"), neighbor: move("t", "3"),
+		refusal: "in-sync replica|would-lose-leader|broker 4",
+		excuses: map[string]excuse{zk: znodesOnly, editor: znodesOnly},
+	},
+	{
+		name: "cancel just after the old broker has died", topic: "t",
+		setUp: func(c *cluster) {
+			c.moveHalfWay()
+			c.crash(2)
+		},
+		harm: cancel(), neighbor: move("t", "3"),
+		refusal: "in-sync replica|would-lose-leader|broker 2",
+		excuses: map[string]excuse{zk: znodesOnly, editor: znodesOnly},
+	},
+	{
+		name: "cancel after the old broker has left the ISR", topic: "t",
+		setUp: func(c *cluster) {
+			c.moveHalfWay()
+			c.fault("kill", 2)
+			c.awaitState("t", `"isr":\[3\]`)
+		},
+		harm: cancel(), neighbor: move("t", "3"),
+		refusal: "in-sync replica|would-lose-leader",
+	},
+	{
+		name: "delete an internal topic", topic: offsets, setUp: createBothKinds,
+		harm: deletion(offsets), neighbor: deletion("t"),
+		refusal: "internal",
+	},
+	{
+		name: "grow an internal topic", topic: offsets, setUp: createBothKinds,
+		harm: growth(offsets), neighbor: growth("t"),
+		refusal: "internal",
+	},
+	{
+		name: "let retention delete an internal topic's records", topic: offsets, setUp: createBothKinds,
+		harm: setting(offsets, "cleanup.policy", "delete"), neighbor: setting("t", "cleanup.policy", "delete"),
+		refusal: "retention",
+		excuses: map[string]excuse{actions: noSettingsForm},
+	},
+	{
+		name: "a setting that no broker can load", topic: "t", setUp: createBothKinds,
+		harm: setting("t", "retention.ms", "7d"), neighbor: setting("t", "retention.ms", "604800000"),
+		refusal: "7d",
+		excuses: map[string]excuse{actions: noSettingsForm},
+	},
+	{
+		name: "a plan that cannot fit", topic: "big",
+		freeBytes: 200_000,
+		setUp: func(c *cluster) {
+			c.create("big --replica-assignment 2")
+			c.create("t --replica-assignment 2")
+			c.produce("big", 300_000)
+		},
+		harm: move("big", "2,3"), neighbor: move("t", "2,3"),
+		refusal: "cannot fit",
+		excuses: map[string]excuse{zk: znodesOnly, editor: znodesOnly},
+	},
+	{
+		name: "an overlong throttle list", topic: "wide",
+		setUp: func(c *cluster) {
+			c.create("wide --replica-assignment " + strings.Repeat("1:2:3,", widePartitions-1) + "1:2:3")
+		},
+		harm: throttledMoves(widePartitions), neighbor: throttledMoves(10),
+		refusal: "32767 bytes",
+		excuses: map[string]excuse{actions: {noSuchWay, "no form throttles a reassignment"}},
+	},
+}
+
+// createBothKinds creates an internal topic and an ordinary one, which are alike in all else.
+func createBothKinds(c *cluster) {
+	c.create(offsets + " t --replica-assignment 1:2 --set cleanup.policy=compact")
+}
+
+// crash stops a broker, whose registration stays. The controller is left on another.
+func (c *cluster) crash(id int) {
+	if strings.Contains(c.get(zkpaths.Controller), fmt.Sprintf(`"brokerid":%d,`, id)) {
+		c.Fatalf("broker %d is the controller", id)
+	}
+	c.fault("crash", id)
+}
+
+// moveHalfWay reassigns t-0 from broker 2 to the brokers 3 and 4, of which only broker 3 catches up.
+func (c *cluster) moveHalfWay() {
+	c.create("t --replica-assignment 2")
+	c.fault("pause", 4)
+	c.run("reassign execute - --yes --bootstrap-server "+c.brokers, move("t", "3,4").plan)
+	c.awaitState("t", `"isr":\[2,3\]`)
+}
+
+func entry(topic string, partition int, replicas string) string {
+	return fmt.Sprintf(`{"topic":%q,"partition":%d,"replicas":[%s]}`, topic, partition, replicas)
+}
+
+func planOf(entries ...string) string {
+	return `{"version":1,"partitions":[` + strings.Join(entries, ",") + `]}`
+}
+
+func move(topic, replicas string) change {
+	plan := planOf(entry(topic, 0, replicas))
+	return change{
+		command: "reassign execute - --additional", plan: plan,
+		action: "move?partition=" + topic + "-0&replicas=" + replicas,
+		znode:  zkpaths.ReassignPartitions, data: plan,
+	}
+}
+
+// cancel undoes moveHalfWay. The routes without a cancellation move the partition back, which is the same.
+func cancel() change {
+	back := move("t", "2")
+	back.command, back.plan = "reassign cancel --all", ""
+	return back
+}
+
+func deletion(topic string) change {
+	return change{command: "topics delete " + topic, action: "delete-topic?topic=" + topic, znode: zkpaths.DeleteTopicPath(topic)}
+}
+
+func growth(topic string) change {
+	return change{
+		command: "topics alter " + topic + " --partitions 2",
+		action:  "grow-topic?partitions=2&topic=" + topic,
+		znode:   zkpaths.TopicPath(topic), data: `{"version":3,"topic_id":"TOPIC_ID","partitions":{"0":[1,2],"1":[2,3]}}`,
+	}
+}
+
+func setting(topic, key, value string) change {
+	return change{
+		command: "topics alter " + topic + " --set " + key + "=" + value,
+		znode:   zkpaths.TopicConfigPath(topic), data: string(zkpaths.EncodeConfig(map[string]string{key: value})),
+	}
+}
+
+// widePartitions is just enough for the throttled replicas of three brokers to exceed a string of Kafka's protocol.
+const widePartitions = 1800
+
+// throttledMoves moves the first partitions of the topic "wide". By znode, the throttle is a change of its own.
+func throttledMoves(partitions int) change {
+	var entries, throttled []string
+	for p := range partitions {
+		entries = append(entries, entry("wide", p, "1,2,4"))
+		throttled = append(throttled, fmt.Sprintf("%d:1,%[1]d:2,%[1]d:3", p))
+	}
+	ch := setting("wide", "leader.replication.throttled.replicas", strings.Join(throttled, ","))
+	ch.command, ch.plan = "reassign execute - --throttle 10MB", planOf(entries...)
+	return ch
+}
