@@ -8,6 +8,8 @@ package loadable
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,7 +33,7 @@ type Broker struct {
 // brokers only if the verdict depends on them.
 func WhyNot(brokers func() []Broker, before, after map[string]string) string {
 	c := change{brokers, before, after}
-	return cmp.Or(c.checkFormat(), c.checkLocalRetention("retention.bytes"), c.checkLocalRetention("retention.ms"))
+	return cmp.Or(c.checkLengths(), c.checkFormat(), c.checkLocalRetention("retention.bytes"), c.checkLocalRetention("retention.ms"))
 }
 
 type change struct {
@@ -40,6 +42,17 @@ type change struct {
 }
 
 func (c change) keeps(key string) bool { return c.before[key] == c.after[key] }
+
+// checkLengths refuses a value that grows beyond a string of Kafka's protocol, as a list of throttled replicas can.
+// Brokers could no longer describe the topic's settings.
+func (c change) checkLengths() string {
+	for _, key := range slices.Sorted(maps.Keys(c.after)) {
+		if len(c.after[key]) > max(len(c.before[key]), math.MaxInt16) {
+			return fmt.Sprintf("configuration %s: the value would exceed the %d bytes that Kafka's protocol can carry; shorten it", key, math.MaxInt16)
+		}
+	}
+	return ""
+}
 
 // checkFormat refuses a message format that Kafka does not know, or that is newer than a broker's release. The
 // protocol version does not matter: a broker loads a format that is newer than that, and ignores it.

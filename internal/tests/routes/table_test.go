@@ -78,6 +78,8 @@ var table = []row{
 		excuses: map[string]excuse{actions: noSettingsForm},
 	},
 	{
+		// Emulated brokers load the settings of every release. So TestByZnodeRefusesWhatABrokerCannotLoad has those
+		// that only some releases cannot load, which zk and the editor cannot see.
 		name: "a setting that no broker can load", topic: "t", setUp: createBothKinds,
 		harm: setting("t", "retention.ms", "7d"), neighbor: setting("t", "retention.ms", "604800000"),
 		refusal: "7d",

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/loadable"
 	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -39,8 +40,9 @@ func (c *Change) protectInternalCount(ctx context.Context, topic string, before,
 	return nil
 }
 
-// protectInternalRecords refuses a configuration that lets retention delete the records of an internal topic.
-func (c *Change) protectInternalRecords() error {
+// protectTopicConfig refuses a configuration that lets retention delete the records of an internal topic, or that
+// brokers of any release could not use.
+func (c *Change) protectTopicConfig() error {
 	if path.Dir(c.Path) != zkpaths.ConfigTopics || c.request.Op == zkpaths.CreateSequential {
 		return nil
 	}
@@ -57,6 +59,10 @@ func (c *Change) protectInternalRecords() error {
 	}
 	if err := internaltopic.ProtectRecords(path.Base(c.Path), before, after); err != nil {
 		return refuse(c.Path, "%v; --force writes it", err)
+	}
+	notAsked := func() []loadable.Broker { return nil }
+	if why := loadable.WhyNot(notAsked, before, after); why != "" {
+		return refuse(c.Path, "%s, or write it with --force", why)
 	}
 	return nil
 }

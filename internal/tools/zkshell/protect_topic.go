@@ -19,7 +19,7 @@ func (c *Change) protectTopic(ctx context.Context) error {
 		return c.protectAssignment(ctx, name)
 	}
 	if c.request.Op != zkpaths.Delete {
-		return c.protectInternalRecords()
+		return c.protectTopicConfig()
 	}
 	if path.Dir(c.Path) == zkpaths.ConfigTopics {
 		n, err := lookUp(ctx, c.store, zkpaths.Exists, zkpaths.TopicPath(path.Base(c.Path)))
