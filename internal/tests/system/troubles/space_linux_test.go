@@ -34,8 +34,8 @@ func TestFullDisk(t *testing.T) {
 	c.want(1, `^not safe: broker 2: it would get 14.* cannot fit`, rehearse...)
 	out, err := testenv.Command(t.Context(), program.Path, append(execute, "--dry-run")...).CombinedOutput()
 	t.Logf("%s", out)
-	if err != nil || !strings.Contains(string(out), "warning: broker 2: it would get 14") {
-		t.Errorf("reassign does not warn; error %v", err)
+	if err == nil || !strings.Contains(string(out), "broker 2: it would get 14") {
+		t.Errorf("reassign does not refuse; error %v", err)
 	}
 
 	c.follow(full, "remove files that are not in a log directory")
