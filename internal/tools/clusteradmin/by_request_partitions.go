@@ -49,6 +49,24 @@ func (a ByRequest) movesAmong(ctx context.Context, partitions []kafka.TopicParti
 	return out, answerError(resp, resp.ErrorCode, resp.ErrorMessage)
 }
 
+// describeCurrent is DescribeTopics, but through brokers it asks the controller. Any other broker may
+// lag, and show the replicas from before a reassignment that has ended.
+func describeCurrent(ctx context.Context, admin Reader, names []string, all bool) ([]Topic, error) {
+	a, ok := admin.(ByRequest)
+	if !ok {
+		return admin.DescribeTopics(ctx, names, all)
+	}
+	controller, err := a.atController(ctx)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := controller.DescribeTopics(ctx, names, all)
+	if errkind.Of(err) == errkind.Unreachable && ctx.Err() == nil { // it has just died
+		return a.DescribeTopics(ctx, names, all)
+	}
+	return topics, err
+}
+
 // CheckMoves requires --additional while any move is in progress, as Kafka's tool does.
 func (a ByRequest) CheckMoves(ctx context.Context, _ []zkpaths.Reassignment, _ TopicIndex, additional bool) error {
 	if additional {
@@ -102,7 +120,20 @@ func stoppedAfter(results []Result, moves []zkpaths.Reassignment, err error) err
 	if len(results) == 0 {
 		return err
 	}
-	return fmt.Errorf("stopped after %d of %d partitions: %w", len(results), len(moves), err)
+	err = fmt.Errorf("stopped after %d of %d partitions: %w", len(results), len(moves), err)
+	if Failures(results) == len(results) {
+		return err
+	}
+	return partlyDone(err)
+}
+
+// partlyDone gives the kind Partial to an error that follows work that was done. An error
+// that leaves the outcome unknown keeps its kind, for which callers leave the throttles.
+func partlyDone(err error) error {
+	if errkind.Of(err) == errkind.Unreachable || errors.Is(err, context.Canceled) {
+		return err
+	}
+	return errkind.Partial.Wrap(err)
 }
 
 func (a ByRequest) sendReassignments(ctx context.Context, moves []zkpaths.Reassignment, done string) ([]Result, error) {

@@ -129,8 +129,11 @@ func rollOut(t *testing.T, admin Admin, notes io.Writer, batches ...[]zkpaths.Re
 func TestEachBatchIsGuardedInItsTurn(t *testing.T) {
 	k := &fakeKafka{live: idList{1, 2, 3, 4}, partitions: []Partition{{Leader: 1, Replicas: idList{1}, ISR: idList{1}}, growing(1, 2)}}
 	err := rollOut(t, k.start(t), io.Discard, moveTo(0, 2), moveTo(1, 4))
-	k.with(func() { k.changes-- }) // the first batch
-	k.wantOutcome(t, err, "t-1: the target [4]")
+	k.Lock()
+	defer k.Unlock()
+	if k.changes != 1 || errkind.Of(err) != errkind.Partial || !strings.Contains(err.Error(), "t-1: the target [4]") {
+		t.Errorf("%d requests, want only the first batch's and a partial result: %v", k.changes, err)
+	}
 }
 
 func TestUncleanElectionSparesALiveInSyncReplica(t *testing.T) {

@@ -42,7 +42,7 @@ func PrepareBatches(ctx context.Context, admin Admin, batches [][]zkpaths.Reassi
 // does; otherwise the controller accepts or rejects each move. Either way, nothing
 // starts if a move could remove the last in-sync replica.
 func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment, additional bool, rate int64) (Change, error) {
-	described, err := admin.DescribeTopics(ctx, TopicsOf(PartitionsOf(moves)), false)
+	described, err := describeCurrent(ctx, admin, TopicsOf(PartitionsOf(moves)), false)
 	if err != nil {
 		return Change{}, err
 	}

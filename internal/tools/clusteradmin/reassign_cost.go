@@ -97,7 +97,7 @@ func ReadCluster(ctx context.Context, admin Admin, names []string) (*zkmeta.Clus
 	if err != nil {
 		return nil, err
 	}
-	topics, err := admin.DescribeTopics(ctx, names, names == nil)
+	topics, err := describeCurrent(ctx, admin, names, names == nil)
 	if err != nil {
 		return nil, err
 	}

@@ -49,6 +49,9 @@ func (r *Rollout) Run(ctx context.Context) (results []Result, err error) {
 		r.batch = i
 		err = r.runBatch(ctx, i)
 	}
+	if err != nil && r.batch > 0 {
+		err = partlyDone(err)
+	}
 	if err == nil { // an earlier run may have left the throttles of a batch that is done
 		err = r.release(ctx, all)
 	}
@@ -288,7 +291,7 @@ func (r *Rollout) checkHealth(ctx context.Context, admin Admin, rest []zkpaths.R
 	if down := missingBrokers(r.brokers, rest, live); down != "" {
 		return errkind.Partial.Wrap(errors.New("not registered: " + down))
 	}
-	topics, err := admin.DescribeTopics(ctx, nil, true)
+	topics, err := describeCurrent(ctx, admin, nil, true)
 	if err != nil {
 		return err
 	}

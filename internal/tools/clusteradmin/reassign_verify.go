@@ -52,7 +52,7 @@ func VerifyMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment,
 	if err != nil {
 		return v, err
 	}
-	topics, err := admin.DescribeTopics(ctx, TopicsOf(PartitionsOf(moves)), false)
+	topics, err := describeCurrent(ctx, admin, TopicsOf(PartitionsOf(moves)), false)
 	if err != nil {
 		return v, err
 	}
