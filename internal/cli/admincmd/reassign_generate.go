@@ -29,6 +29,9 @@ It reassigns only what the goal requires, unless --balance asks for more.
 --broker-list without another goal spreads the named topics evenly over those
 brokers and their racks. Other goals apply to all topics unless some are named.
 
+If replicas would remain on a broker of --decommission, the command writes the
+plan and exits with 5, unless topics, --max-moves or --max-bytes limit the plan.
+
 --demote takes the leaderships off brokers without copying. The leaders move
 with a preferred election after the plan; the command prints both steps.`,
 		Example: `  export ZKC_BOOTSTRAP_SERVERS=localhost:9092

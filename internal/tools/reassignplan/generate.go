@@ -44,6 +44,9 @@ func (g Goals) OnlyBrokers() bool {
 	return g.Assign == nil && g.Demote == nil && len(g.Decommission) == 0 && g.Factor == 0 && g.Balance == placement.Options{}
 }
 
+// limited reports whether the user has asked for only a part of the work.
+func (g Goals) limited() bool { return g.Topics != nil || g.Max != Limit{} }
+
 // Report is a plan with its findings (docs/tools.md#plans).
 type Report struct {
 	report.Header
@@ -73,6 +76,8 @@ type generator struct {
 	brokers             []placement.BrokerRack // those that may get replicas
 	partitions          []placement.Partition
 	states              []*zkmeta.Partition // of partitions
+
+	leavesReplicas bool // on a broker of Goals.Decommission
 }
 
 // note is a finding without its objects.
@@ -120,6 +125,9 @@ func Generate(ctx context.Context, c *zkmeta.Cluster, goals Goals) (*Report, err
 		g.flush()
 	}
 	r.Conclude(report.Error)
+	if r.Exit == report.OK && g.leavesReplicas && !goals.limited() { // a script would switch the broker off
+		r.Exit = report.Incomplete
+	}
 	r.Accepted = new(!r.Has(report.Error))
 	return r, ctx.Err()
 }
@@ -229,6 +237,7 @@ func (g *generator) checkDecommission(all planfile.Step) {
 			}
 		}
 		if left > 0 {
+			g.leavesReplicas = true
 			g.find(report.Warning, "replicas-remain", humanize.Broker(id),
 				"keeps "+humanize.Counted(left, "replica")+" that this plan does not move; do not remove the broker yet")
 		}

@@ -210,6 +210,18 @@ func TestFindings(t *testing.T) {
 		found(t, generate(t, b.Tree, Goals{Decommission: ids{1}, Topics: []string{"a"}}), "replicas-remain", "broker 1", "2 replicas")
 		equal(t, "[]", generate(t, b.Tree, Goals{Decommission: ids{1}}).Findings)
 	})
+	t.Run("the only replica is offline", func(t *testing.T) {
+		b := treetest.Large(3, 0)
+		b.Topic("a", ids{1})
+		b.Topic("b", ids{1})
+		b.State("b", 0, kafka.NoLeader, 1)
+		r := generate(t, b.Tree, Goals{Decommission: ids{1}})
+		equal(t, "5 true 1", r.Exit.Code(), *r.Accepted, len(r.Folder.All.Moves))
+		for _, limited := range []Goals{{Topics: []string{"a"}}, {Max: Limit{Moves: 1}}, {Max: Limit{Bytes: 1}}} {
+			limited.Decommission = ids{1}
+			equal(t, "0", generate(t, b.Tree, limited).Exit.Code())
+		}
+	})
 	t.Run("names", func(t *testing.T) {
 		b := treetest.Uneven()
 		b.Delete(zkpaths.BrokerPath(24))
