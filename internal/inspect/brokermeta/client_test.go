@@ -234,7 +234,7 @@ func TestBrokersThatOnlyMetadataLists(t *testing.T) {
 func TestNothingIsKnownOfBrokersThatWereNotAsked(t *testing.T) {
 	c := (*Client)(nil).Ask(t.Context(), nil, All)
 	_, known := c.Broker(1).Static(minISR)
-	if gaps := fmt.Sprint(c.Gaps(Settings | LogDirs)); known || c.Topic("t") != nil || gaps != "[{the brokers' static settings and log directories leave out --probe=false}]" {
+	if gaps := fmt.Sprint(c.Gaps(Settings | LogDirs)); known || c.Topic("t") != nil || gaps != "[{the brokers' static settings and log directories "+AskByDefault+"}]" {
 		t.Errorf("known: %t; gaps: %s", known, gaps)
 	}
 }

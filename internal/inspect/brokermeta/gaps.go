@@ -23,11 +23,14 @@ func (p Parts) String() string {
 	return humanize.Series(names)
 }
 
+// AskByDefault is the advice if no broker was asked. It names no flag, since the dashboard and snapshots never ask.
+const AskByDefault = "let doctor ask the brokers, as it does by default"
+
 // Gaps lists which of the given parts could not be learned, and how to learn them. Brokers that
 // lack the same parts for the same reason share an entry.
 func (c *Cluster) Gaps(parts Parts) (gaps []report.Gap) {
 	if c == nil {
-		return []report.Gap{{What: "the brokers' " + parts.String(), How: "leave out --probe=false"}}
+		return []report.Gap{{What: "the brokers' " + parts.String(), How: AskByDefault}}
 	}
 	switch {
 	case c.BootstrapErr != nil && c.informant() == nil:

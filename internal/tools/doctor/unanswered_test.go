@@ -70,5 +70,5 @@ func TestAdviceToAskTheBrokersNamesTheFlagThatPreventedIt(t *testing.T) {
 	g := healthy()
 	g.Topic("pair", ids{15, 11})
 	g.State("pair", 0, -1, 15)
-	expectText(t, mustCheck(t, g.Tree, Options{}), "leave out --probe=false", "run doctor again without --probe=false", "!add --probe", "!with --probe")
+	expectText(t, mustCheck(t, g.Tree, Options{}), brokermeta.AskByDefault, "!--probe=false", "!add --probe", "!with --probe")
 }

@@ -20,7 +20,7 @@ func TestHandEdits(t *testing.T) {
 	}{
 		"the znodes were removed": {func(g tree) { g.Delete(logPath) }, vanished, []string{"reassign verify", "!zk delete /config",
 			`"leader":13,"leader_epoch":1005002,"controller_epoch":5,"isr":[13]}' --at-version 1000`, `"partitions":{"0":[11,12],"1":[13,11]}`}},
-		"a leader has restarted since": {func(g tree) { g.Delete(logPath); g.Delete("/brokers/ids/13"); g.Broker(13, "c") }, vanished, []string{"--probe", "!zkcontroller zk"}},
+		"a leader has restarted since": {func(g tree) { g.Delete(logPath); g.Delete("/brokers/ids/13"); g.Broker(13, "c") }, vanished, []string{"let doctor ask the brokers", "!zkcontroller zk"}},
 		"a follower has restarted": {func(g tree) {
 			g.Delete(logPath)
 			g.Delete("/brokers/ids/12")
