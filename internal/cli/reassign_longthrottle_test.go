@@ -54,7 +54,11 @@ func TestTooLongAThrottleIsRemovedByZnode(t *testing.T) {
 	c.want("topics create a b y z --replica-assignment 1"+setLeaders+"0:1", 0, "created")
 	c.stdin = movePay("1,3")
 	c.want(executeStdin, 0, "started")
-	c.byZnode().want("topics alter pay"+setLeaders+throttledReplicas(32768), 0, "altered")
+	direct := c.byZnode()
+	direct.want("topics alter pay"+setLeaders+throttledReplicas(32768), 1, "would exceed the 32767 bytes")
+	// Kafka's own tools store such a list.
+	direct.want(`zk set /config/topics/pay --force --yes {"version":1,"config":{"leader.replication.throttled.replicas":"`+throttledReplicas(32768)+`"}}`, 0, "")
+	direct.want(`zk create /config/changes/config_change_ --sequential --yes {"version":2,"entity_path":"topics/pay"}`, 0, "")
 	testenv.Eventually(t, "the brokers have the list", func() bool {
 		stdout, stderr, _ := c.call("topics describe pay")
 		return strings.Contains(stdout+stderr, "use --zookeeper")
