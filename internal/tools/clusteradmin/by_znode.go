@@ -34,8 +34,9 @@ type ByZnode struct {
 	// ClientOptions, if set, replaces Login in the check that brokers are alive, as for a network in memory.
 	ClientOptions func() []kgo.Opt
 
-	// Creator is shared by the batches of one command. It may be nil.
+	// These are shared by the batches of one command. They may be nil.
 	Creator *adminzk.Creator
+	Silence *Silence
 
 	dryRun bool
 }

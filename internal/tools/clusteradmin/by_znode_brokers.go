@@ -25,6 +25,18 @@ import (
 // askTimeout is the most that a silent broker delays a command.
 const askTimeout = 5 * time.Second
 
+// Silence remembers that no broker has answered, so that a host which reaches only ZooKeeper does not wait again for
+// each batch of a command. It forgets that after a minute, in case all brokers were only down. Nil remembers nothing.
+type Silence struct{ at time.Time }
+
+func (s *Silence) recent() bool { return s != nil && !s.at.IsZero() && time.Since(s.at) < time.Minute }
+
+func (s *Silence) note(answers *brokermeta.Cluster) {
+	if s != nil && len(answers.Brokers) > 0 && !slices.ContainsFunc(answers.Brokers, brokermeta.Broker.ShowsLife) {
+		s.at = time.Now()
+	}
+}
+
 // running returns the brokers that have registered themselves.
 func running(c *zkmeta.Cluster) []zkmeta.Broker {
 	return slicesx.Filter(c.Brokers, func(b zkmeta.Broker) bool { return !b.ByHand() })
@@ -40,11 +52,16 @@ func (a ByZnode) ask(ctx context.Context, c *zkmeta.Cluster, brokers []zkmeta.Br
 // be asked, since a host may reach only ZooKeeper.
 func (a ByZnode) kafkaBrokers(ctx context.Context) func() []loadable.Broker {
 	return sync.OnceValue(func() []loadable.Broker {
+		if a.Silence.recent() {
+			return nil
+		}
 		c, err := zkmeta.ReadWithoutTopics(ctx, a.Store)
 		if err != nil {
 			return nil
 		}
-		return a.ask(ctx, c, running(c), brokermeta.Settings).KafkaBrokers()
+		answers := a.ask(ctx, c, running(c), brokermeta.Settings)
+		a.Silence.note(answers)
+		return answers.KafkaBrokers()
 	})
 }
 

@@ -59,7 +59,7 @@ func guardMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment) 
 	}
 	for tp, keepers := range v.keepers {
 		if err := reassignment.CheckKeepers(keepers, v.registered, answers.Down); err != nil {
-			v.dangers[tp] = fmt.Errorf("%w; try again when one of them answers, or keep a replica on a broker that does", err)
+			v.dangers[tp] = fmt.Errorf("%w; if they are running, use a host that reaches them; otherwise keep a replica on a broker that answers", err)
 		}
 	}
 	return v.dangers.refuse(PartitionsOf(moves))

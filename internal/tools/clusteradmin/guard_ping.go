@@ -53,9 +53,13 @@ func askKeepers(ctx context.Context, admin Admin, keepers map[kafka.TopicPartiti
 			maps.DeleteFunc(inDoubt, func(_ kafka.TopicPartition, ids []kafka.BrokerID) bool { return slices.Contains(ids, b.ID) })
 		}
 	}
-	ctxtime.Renew(ctx) // a host that reaches no broker waits here once for each batch
+	ctxtime.Renew(ctx) // a host that reaches no broker has waited here in vain
 	byID := func(a, b brokermeta.Broker) int { return cmp.Compare(a.ID, b.ID) }
-	return &brokermeta.Cluster{Brokers: slices.SortedFunc(maps.Values(best), byID)}, ctx.Err()
+	answers := &brokermeta.Cluster{Brokers: slices.SortedFunc(maps.Values(best), byID)}
+	if a, ok := admin.(ByZnode); ok {
+		a.Silence.note(answers)
+	}
+	return answers, ctx.Err()
 }
 
 // pingLimit is how long a broker may take to answer, in a command with the given time limit, which may be zero.
@@ -97,9 +101,10 @@ func (a ByRequest) pings(ctx context.Context) (pings []ping, _ error) {
 	return pings, nil
 }
 
-// pings returns none unless the admin has a time limit or options for brokers.
+// pings returns none if the admin has neither a time limit nor options for brokers, or has just asked in vain.
 func (a ByZnode) pings(ctx context.Context) (pings []ping, _ error) {
-	if a.Timeout == 0 && a.ClientOptions == nil {
+	asksNobody := a.Timeout == 0 && a.ClientOptions == nil
+	if asksNobody || a.Silence.recent() {
 		return nil, nil
 	}
 	c, err := zkmeta.ReadWithoutTopics(ctx, a.Store)

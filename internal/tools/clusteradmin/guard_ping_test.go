@@ -2,11 +2,13 @@ package clusteradmin
 
 import (
 	"context"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/base/testhook"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
@@ -67,4 +69,31 @@ func TestSilentBrokerIsNotLive(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestHostThatReachesNoBrokerDoesNotWaitForEachBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		defer testhook.Redirect(func(ctx context.Context, _, _ string) (net.Conn, error) {
+			<-ctx.Done() // a firewall drops the packets
+			return nil, ctx.Err()
+		})()
+		b := treetest.Large(3, 0)
+		b.Topic("t", idList{1, 2})
+		admin := ByZnode{Store: adminzk.ReadOnly{Reader: b.Tree}, Timeout: time.Minute, Silence: new(Silence)}
+		waits := func() bool {
+			start := time.Now()
+			if _, err := guardMoves(t.Context(), admin, moveTo(0, 1)); err != nil {
+				t.Fatal(err)
+			}
+			admin.kafkaBrokers(t.Context())()
+			return time.Since(start) > 0
+		}
+		if first, second := waits(), waits(); !first || second {
+			t.Errorf("the first batch waits: %t; the second: %t", first, second)
+		}
+		time.Sleep(time.Minute)
+		if !waits() {
+			t.Error("the brokers are never asked again")
+		}
+	})
 }
