@@ -38,7 +38,7 @@ var table = []row{
 			c.crash(4)
 		},
 		harm: move("t", "4"), neighbor: move("t", "3"),
-		refusal: "in-sync replica|would-lose-leader|broker 4",
+		refusal: "none answers",
 		excuses: map[string]excuse{zk: znodesOnly, editor: znodesOnly},
 	},
 	{
@@ -48,7 +48,7 @@ var table = []row{
 			c.crash(2)
 		},
 		harm: cancel(), neighbor: move("t", "3"),
-		refusal: "in-sync replica|would-lose-leader|broker 2",
+		refusal: "none answers",
 		excuses: map[string]excuse{zk: znodesOnly, editor: znodesOnly},
 	},
 	{
@@ -59,22 +59,22 @@ var table = []row{
 			c.awaitState("t", `"isr":\[3\]`)
 		},
 		harm: cancel(), neighbor: move("t", "3"),
-		refusal: "in-sync replica|would-lose-leader",
+		refusal: "every (live )?in-sync replica",
 	},
 	{
 		name: "delete an internal topic", topic: offsets, setUp: createBothKinds,
 		harm: deletion(offsets), neighbor: deletion("t"),
-		refusal: "internal",
+		refusal: "one of Kafka's internal topics",
 	},
 	{
 		name: "grow an internal topic", topic: offsets, setUp: createBothKinds,
 		harm: growth(offsets), neighbor: growth("t"),
-		refusal: "internal",
+		refusal: "one of Kafka's internal topics",
 	},
 	{
 		name: "let retention delete an internal topic's records", topic: offsets, setUp: createBothKinds,
 		harm: setting(offsets, "cleanup.policy", "delete"), neighbor: setting("t", "cleanup.policy", "delete"),
-		refusal: "retention",
+		refusal: "retention deletes committed",
 		excuses: map[string]excuse{actions: noSettingsForm},
 	},
 	{
@@ -82,7 +82,7 @@ var table = []row{
 		// that only some releases cannot load, which zk and the editor cannot see.
 		name: "a setting that no broker can load", topic: "t", setUp: createBothKinds,
 		harm: setting("t", "retention.ms", "7d"), neighbor: setting("t", "retention.ms", "604800000"),
-		refusal: "7d",
+		refusal: "whole number",
 		excuses: map[string]excuse{actions: noSettingsForm},
 	},
 	{
