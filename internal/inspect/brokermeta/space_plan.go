@@ -75,8 +75,10 @@ func (c *Cluster) Shortages(zk *zkmeta.Cluster, batches [][]zkpaths.Reassignment
 // diskChange is what a plan adds to the disks of one broker, and what it deletes there.
 type diskChange struct {
 	copies  []replicaCopy
-	unsized bool            // the size of a copy is not known, and counts as 0
-	freed   map[int64]int64 // by the size of the volume: only directories that agree in it may share one
+	total   int64            // of the copies
+	into    map[string]int64 // the same, by replicaCopy.dir
+	unsized bool             // the size of a copy is not known, and counts as 0
+	freed   map[int64]int64  // by the size of the volume: only directories that agree in it may share one
 }
 
 type replicaCopy struct {
@@ -91,6 +93,12 @@ type storedLog struct {
 	size, volume int64
 }
 
+func (c *diskChange) addCopy(r replicaCopy) {
+	c.copies = append(c.copies, r)
+	c.total += r.size
+	c.into[r.dir] += r.size
+}
+
 type diskChanges map[kafka.BrokerID]*diskChange
 
 // add adds what moves copy and delete, and returns the brokers that get a copy.
@@ -99,7 +107,7 @@ func (changes diskChanges) add(zk *zkmeta.Cluster, moves []zkpaths.Reassignment,
 	receivers = map[kafka.BrokerID]bool{}
 	on := func(id kafka.BrokerID) *diskChange {
 		if changes[id] == nil {
-			changes[id] = &diskChange{freed: map[int64]int64{}}
+			changes[id] = &diskChange{into: map[string]int64{}, freed: map[int64]int64{}}
 		}
 		return changes[id]
 	}
@@ -121,12 +129,12 @@ func (changes diskChanges) add(zk *zkmeta.Cluster, moves []zkpaths.Reassignment,
 			switch {
 			case !slices.Contains(p.Original(), id):
 				leader, sized := current[replica(p.Leader())]
-				change.copies = append(change.copies, replicaCopy{size: max(0, leader.size-log.size), begun: slices.Contains(p.Adding, id), dir: cmp.Or(dir, log.dir)})
+				change.addCopy(replicaCopy{size: max(0, leader.size-log.size), begun: slices.Contains(p.Adding, id), dir: cmp.Or(dir, log.dir)})
 				change.unsized = change.unsized || !sized
 				receivers[id] = true
 			case dir != "" && dir != log.dir:
 				copied, begun := future[replica(id)]
-				change.copies = append(change.copies, replicaCopy{size: max(0, log.size-copied.size), begun: begun, dir: dir, from: log})
+				change.addCopy(replicaCopy{size: max(0, log.size-copied.size), begun: begun, dir: dir, from: log})
 				change.freed[log.volume] += log.size
 				receivers[id] = true
 			}
@@ -163,38 +171,32 @@ func (c *Cluster) storedLogs(moves []zkpaths.Reassignment) (current, future map[
 
 func (c *diskChange) shortage(b *Broker) (_ Shortage, short bool) {
 	disks := slicesx.Filter(b.LogDirs.Value, func(d LogDir) bool { return d.Total > 0 })
-	var total int64
-	into := map[string]int64{} // by replicaCopy.dir
-	for _, r := range c.copies {
-		total += r.size
-		into[r.dir] += r.size
-	}
 	// In the worst case, one volume gets all copies before anything is deleted.
 	tight := slicesx.Filter(disks, func(d LogDir) bool {
-		mayGetCopies := into[""] > 0 || into[d.Path] > 0
-		return mayGetCopies && d.NearlyFull(total)
+		mayGetCopies := c.into[""] > 0 || c.into[d.Path] > 0
+		return mayGetCopies && d.NearlyFull(c.total)
 	})
 	if len(tight) == 0 {
 		return Shortage{}, false
 	}
-	tooLarge, outcome := !c.mayFit(disks, into, total), "may fill a disk"
+	tooLarge, outcome := !c.mayFit(disks), "may fill a disk"
 	if tooLarge {
 		outcome = "cannot fit"
 	}
-	says := fmt.Sprintf("it would get %s, which %s: %s", humanize.Bytes(total), outcome, humanize.List(slicesx.Map(tight, LogDir.Space)))
+	says := fmt.Sprintf("it would get %s, which %s: %s", humanize.Bytes(c.total), outcome, humanize.List(slicesx.Map(tight, LogDir.Space)))
 	// Repeating a running plan is how its throttle is lowered, and refusing that would stop no copy.
 	startsCopy := slices.ContainsFunc(c.copies, func(r replicaCopy) bool { return !r.begun })
 	return Shortage{b.ID, tooLarge && startsCopy, says}, true
 }
 
 // mayFit tries the best case: no directory takes room from another, and deletions come first.
-func (c *diskChange) mayFit(disks []LogDir, into map[string]int64, total int64) bool {
+func (c *diskChange) mayFit(disks []LogDir) bool {
 	var room int64
 	for _, freed := range c.freed {
 		room += freed
 	}
 	for _, d := range disks {
-		if into[d.Path] > d.Usable+c.freed[d.Total] {
+		if c.into[d.Path] > d.Usable+c.freed[d.Total] {
 			return false
 		}
 		room += d.Usable
@@ -204,7 +206,7 @@ func (c *diskChange) mayFit(disks []LogDir, into map[string]int64, total int64) 
 			return false
 		}
 	}
-	return total <= room
+	return c.total <= room
 }
 
 func (c *diskChange) mayTake(d LogDir, r replicaCopy) bool {
