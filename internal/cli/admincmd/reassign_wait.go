@@ -17,7 +17,6 @@ import (
 
 // executeAndWait is "reassign execute --wait".
 func executeAndWait(cmd *cobra.Command, m *cmdutil.Mutation, r *clusteradmin.Rollout) error {
-	m.Target.Probes = true
 	conn, err := m.Target.Open(cmd)
 	if err != nil {
 		return err

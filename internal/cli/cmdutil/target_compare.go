@@ -108,7 +108,7 @@ func compareClusters(cmd *cobra.Command, c *config.Config, timeout time.Duration
 		return err
 	}
 	_, irreversible := cmd.Annotations[Irreversible]
-	mustChoose := irreversible && used.rank == rankVariable && other.rank <= rankVariable
+	mustChoose := irreversible && used.fromVariable && other.rank <= rankVariable
 	if mustChoose && usedErr != nil && otherErr != nil {
 		return errkind.Unreachable.Errorf("neither %v nor %v answers: %w", used, other, usedErr)
 	}
