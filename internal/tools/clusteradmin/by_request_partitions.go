@@ -18,6 +18,9 @@ import (
 // errMovesUnknown means that no node can be asked about reassignments.
 var errMovesUnknown = errkind.Unreachable.Wrap(errors.New("the brokers know of no controller that answers requests about reassignments (Kafka 2.4 or later, or run --listener); use --zookeeper"))
 
+// errOldController is errMovesUnknown from a controller that is known, but does not serve those requests.
+var errOldController = fmt.Errorf("%w", errMovesUnknown)
+
 func (a ByRequest) ListMoves(ctx context.Context) ([]Move, error) { return a.movesAmong(ctx, nil) }
 
 func (a ByRequest) movesAmong(ctx context.Context, partitions []kafka.TopicPartition) ([]Move, error) {
@@ -27,7 +30,7 @@ func (a ByRequest) movesAmong(ctx context.Context, partitions []kafka.TopicParti
 	}
 	// An error is left to the request below, which follows a controller that moved.
 	if ok, err := offers(ctx, a.Client.Broker(int(nodes.ControllerID)), kmsg.ListPartitionReassignments); err == nil && !ok {
-		return nil, errMovesUnknown
+		return nil, errOldController
 	}
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	req.TimeoutMillis = a.millis()

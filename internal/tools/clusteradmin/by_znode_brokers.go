@@ -25,14 +25,22 @@ import (
 // askTimeout is the most that a silent broker delays a command.
 const askTimeout = 5 * time.Second
 
-// Silence remembers that no broker has answered, so that a host which reaches only ZooKeeper does not wait again for
+// Silence remembers that no broker has answered twice in a row, so that a host which reaches only ZooKeeper does not wait again for
 // each batch of a command. It forgets that after a minute, in case all brokers were only down. Nil remembers nothing.
-type Silence struct{ at time.Time }
+type Silence struct {
+	rounds int // one is not enough to skip the check just before the first write
+	at     time.Time
+}
 
-func (s *Silence) recent() bool { return s != nil && !s.at.IsZero() && time.Since(s.at) < time.Minute }
+func (s *Silence) recent() bool { return s != nil && s.rounds > 1 && time.Since(s.at) < time.Minute }
 
 func (s *Silence) note(answers *brokermeta.Cluster) {
-	if s != nil && len(answers.Brokers) > 0 && !slices.ContainsFunc(answers.Brokers, brokermeta.Broker.ShowsLife) {
+	switch {
+	case s == nil || len(answers.Brokers) == 0:
+	case slices.ContainsFunc(answers.Brokers, brokermeta.Broker.ShowsLife):
+		s.rounds = 0
+	default:
+		s.rounds++
 		s.at = time.Now()
 	}
 }

@@ -85,11 +85,14 @@ func TestHostThatReachesNoBrokerDoesNotWaitForEachBatch(t *testing.T) {
 			if _, err := guardMoves(t.Context(), admin, moveTo(0, 1)); err != nil {
 				t.Fatal(err)
 			}
-			admin.kafkaBrokers(t.Context())()
 			return time.Since(start) > 0
 		}
-		if first, second := waits(), waits(); !first || second {
-			t.Errorf("the first batch waits: %t; the second: %t", first, second)
+		if first, second, third := waits(), waits(), waits(); !first || !second || third {
+			t.Errorf("the checks wait: %t, %t and %t", first, second, third)
+		}
+		start := time.Now()
+		if admin.kafkaBrokers(t.Context())(); time.Since(start) > 0 {
+			t.Error("the question for their releases waits")
 		}
 		time.Sleep(time.Minute)
 		if !waits() {

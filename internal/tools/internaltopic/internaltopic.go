@@ -7,12 +7,11 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Is reports whether Kafka itself owns the topic.
-func Is(topic string) bool { return topic == kafka.OffsetsTopic || topic == kafka.TransactionTopic }
+func Is(topic string) bool { return retention.OfCoordinators(topic) }
 
 // What a change does to an internal topic.
 const (

@@ -45,7 +45,7 @@ const unlimited = "-1"
 func Suspend(topic string, config map[string]string) map[string]string {
 	safe := map[string]string{}
 	maps.Copy(safe, config)
-	if ofCoordinators(topic) {
+	if OfCoordinators(topic) {
 		safe[Policy] = "compact" // their coordinators need only the last record of each key
 		return safe
 	}
@@ -56,7 +56,8 @@ func Suspend(topic string, config map[string]string) map[string]string {
 	return safe
 }
 
-func ofCoordinators(topic string) bool {
+// OfCoordinators reports whether a topic holds the committed offsets or the transaction states.
+func OfCoordinators(topic string) bool {
 	return topic == kafka.OffsetsTopic || topic == kafka.TransactionTopic
 }
 
@@ -69,7 +70,7 @@ func Tiered(config map[string]string) bool {
 // Flags returns the flags of "topics alter" that undo Suspend, or none if there is nothing to undo.
 // They belong in one command, since Kafka checks the keys against each other.
 func Flags(topic string, config map[string]string) (flags []string) {
-	if topic == RemoteMetadataTopic || ofCoordinators(topic) { // retention must never delete their records
+	if topic == RemoteMetadataTopic || OfCoordinators(topic) { // retention must never delete their records
 		return nil
 	}
 	safe := Suspend(topic, config)
