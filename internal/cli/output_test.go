@@ -27,6 +27,7 @@ func hasEscapes(text string) bool {
 func TestReassignEscapesZnodes(t *testing.T) {
 	b := treetest.Healthy()
 	b.Set(zkpaths.ReassignPartitions, []byte(`{"version":1,"partitions":[{"topic":"x\u001b[2J\u009b\u202e\nforged","partition":0,"replicas":[1]}]}`))
+	b.Controller(1000) // a broker as the controller would be asked, at its made-up address
 	address := treetest.Serve(t, b.Tree)
 	for _, line := range []string{"list", "list -o json", "list -o yaml", "cancel --dry-run", "execute --dry-run --reassignment-json-file -"} {
 		tool := testenv.Command(t.Context(), "zkcontroller", strings.Fields("reassign "+line+" --zookeeper "+address)...)

@@ -159,7 +159,7 @@ func TestCreateTopicsWaitsForNothingWithoutBrokersOrOnStandby(t *testing.T) {
 		active := r.startController(900)
 		r.untilReady(active, 0)
 		standby, began := r.startController(901), time.Now()
-		r.wantCreation(must(r.send(active, topicRequest("t", 1, -1))), kafka.InvalidReplicationFactor, factorKey)
+		r.wantCreation(must(r.send(active, topicRequest("t", 1, -1))), kafka.InvalidReplicationFactor, "start the brokers")
 		r.wantCreation(must(r.send(standby, topicRequest("t", 1, -1))), kafka.NotController)
 		if waited := time.Since(began); waited > 0 {
 			t.Errorf("the requests waited %v", waited)
