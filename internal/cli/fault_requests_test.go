@@ -81,9 +81,11 @@ func TestRequestFaultCommand(t *testing.T) {
 	do("fault lose-answer all --api TxnOffsetCommit --partitions t-0 --group g --transactional-id id --client-id c --skip 2 --name n",
 		`all brokers (n): after 2 skipped, TxnOffsetCommit requests of client "c", group "g" and transactional id "id" for t-0 are carried out`)
 	const timeout = "fault fail-request all --api Produce --error REQUEST_TIMED_OUT"
-	do(timeout+" --applied", "all brokers: Produce requests fail with REQUEST_TIMED_OUT after the records are appended\n")
+	do(timeout, "all brokers: Produce requests fail with REQUEST_TIMED_OUT after the records are appended\n")
+	do(timeout+" --applied=false", "all brokers: Produce requests fail with REQUEST_TIMED_OUT\n")
+	const eviction = "fault fail-request all --api Heartbeat --error UNKNOWN_MEMBER_ID"
 	for flag, warns := range map[string]bool{"": true, " --applied": false, " --applied=false": false} {
-		if got := printedBy(t, strings.Fields(timeout+flag+" -o json")...); strings.Contains(got, "set applied") != warns {
+		if got := printedBy(t, strings.Fields(eviction+flag+" -o json")...); strings.Contains(got, "set applied") != warns {
 			t.Errorf("with %q: %s", flag, got)
 		}
 	}

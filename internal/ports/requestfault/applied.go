@@ -67,6 +67,14 @@ func (f *fault) effect() Effect {
 	return f.state().effect
 }
 
+// defaultApplied sets Applied if the user has left it out, and the error says that the request was carried out.
+// The other effects are often impossible, and the fault would then send no error at all.
+func (f *fault) defaultApplied() {
+	if f.Applied == nil && f.state().effect == CarryOut {
+		f.Applied = new(!f.Overtake)
+	}
+}
+
 // checkApplied refuses Applied with an error that reports no state.
 func (f *fault) checkApplied() error {
 	if !f.applied() || f.effect() != NoEffect {
@@ -87,11 +95,11 @@ func (f *fault) checkApplied() error {
 	return fmt.Errorf("applied has no meaning for %s in answer to %s, since there is no state to bring about; %s", f.Error, f.API, remedy)
 }
 
-// Warning returns a sentence if the error of r reports a state, and r does not say whether to bring
-// that about. Otherwise it returns "".
+// Warning returns a sentence if the error of r reports a state that is not brought about by default,
+// and r leaves Applied out. Otherwise it returns "".
 func (r Request) Warning() string {
 	f, err := r.parse()
-	if err != nil || r.Applied != nil || f.state().effect == NoEffect {
+	if err != nil || f.Applied != nil || f.state().effect == NoEffect {
 		return ""
 	}
 	return fmt.Sprintf("this fault only sends %s, but when Kafka sends that to %s, %s; set applied to bring that about",
@@ -152,8 +160,13 @@ func (a Applied) fault() *fault { return a.rules[len(a.rules)-1].fault }
 func (a Applied) decides(p Part) bool { return a.rules.indexOf(p) == len(a.rules)-1 }
 
 // FailAfterwards lets r be served, and then puts the error of a on the rows that have succeeded. If
-// none has, the fault is refunded.
+// none has, the fault is refunded. A Produce with acks=0 has no rows to tell by, so it always counts.
 func (s *Set) FailAfterwards(r *wire.Request, a Applied, name Namer) {
+	if expectsNoAnswer(r.Kafka) {
+		r.Amend(nil) // closes the connection
+		s.confirm(a)
+		return
+	}
 	r.Amend(func(resp kmsg.Response) {
 		failed := false
 		fail := func(row reflect.Value, p Part) {

@@ -90,12 +90,17 @@ func Fail(r *wire.Request, o Outcome, name Namer) (answered bool) {
 			return false
 		}
 	}
-	if req, ok := r.Kafka.(*kmsg.ProduceRequest); ok && req.Acks == 0 {
+	if expectsNoAnswer(r.Kafka) {
 		r.Hangup() // the only way to tell a producer that expects no answer
 	} else {
 		r.Reply(resp)
 	}
 	return true
+}
+
+func expectsNoAnswer(req kmsg.Request) bool {
+	produce, ok := req.(*kmsg.ProduceRequest)
+	return ok && produce.Acks == 0
 }
 
 // removeFailed takes the failed parts out of r. It returns their response, and whether others are left.

@@ -48,7 +48,8 @@ type Request struct {
 	Error   string          `json:"error,omitempty"`
 	DelayMS int64           `json:"delay_ms,omitempty"`
 	Times   *int            `json:"times,omitempty"` // nil means until cleared, but 1 for OpKill
-	// Applied brings about the state that Error reports. nil is like false, but may get a Warning.
+	// Applied brings about the state that Error reports. nil means true if the error reports that the
+	// request was carried out, unless Overtake is set. Otherwise nil is like false, but may get a Warning.
 	Applied *bool `json:"applied,omitempty"`
 	// Overtake lets a producer's later batches pass the one that has failed.
 	Overtake bool `json:"overtake,omitempty"`
@@ -182,6 +183,7 @@ func (r Request) parse() (f fault, err error) {
 	if r.Overtake && f.key != kmsg.Produce {
 		return f, fmt.Errorf("overtake is about the batches of Produce, not about %s; leave it out", f.API)
 	}
+	f.defaultApplied()
 	return f, f.checkApplied()
 }
 
@@ -251,7 +253,7 @@ func (r Request) String() string {
 	switch r.Op {
 	case OpFail:
 		how := ""
-		if f, err := r.parse(); err == nil && r.applied() {
+		if f, err := r.parse(); err == nil && f.applied() {
 			how = " after " + f.state().text
 		} else if r.Overtake {
 			how = ", and later batches may overtake"

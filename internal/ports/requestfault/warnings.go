@@ -56,8 +56,9 @@ func (n *names) describe(kind string) string {
 	return "the " + kind + "s " + humanize.Series(quoted)
 }
 
-// seen has the senders of the requests that arrived while a fault was in force and had hit nothing.
+// seen has the kinds and senders of the requests that arrived while a fault was in force and had hit nothing.
 type seen struct {
+	keys                              []kmsg.Key
 	clients, groups, transactionalIDs names
 	byProtocol                        [2]names // the groups again, by the protocol of their members
 }
@@ -83,6 +84,7 @@ func (s *Set) See(clientID string, req kmsg.Request) {
 	if !slices.ContainsFunc(s.faults, (*fault).missed) {
 		return
 	}
+	s.noteKey(key)
 	s.note(clientID, func(f *fault) *names { return &f.seen.clients })
 	produce, isProduce := req.(*kmsg.ProduceRequest)
 	if isProduce && produce.TransactionID == nil { // spares the most frequent request the reflection of idsOf
@@ -119,12 +121,28 @@ func (s *Set) note(name string, list func(*fault) *names) {
 	}
 }
 
+// noteKey is like note, for the kind of a request. There are few kinds, so it keeps all.
+func (s *Set) noteKey(key kmsg.Key) {
+	for _, f := range slices.Backward(s.faults) {
+		if !f.missed() {
+			continue
+		}
+		if slices.Contains(f.seen.keys, key) {
+			return
+		}
+		f.seen.keys = append(f.seen.keys, key)
+	}
+}
+
 func (f *fault) missed() bool { return f.hits == 0 }
 
 // Warning says that a fault has hit nothing. Its JSON form is part of the admin port's timeline.
 type Warning struct {
 	ID      Mark   `json:"id"` // of the fault
 	Message string `json:"message"`
+	// Failure is the text with which a test fails if none of its other faults has hit anything either.
+	// It is empty if the miss may be chance, or if a test has asked for hits since the fault was set.
+	Failure string `json:"failure,omitempty"`
 }
 
 // Warnings returns one for each fault that has hit nothing, even if it has been cleared, oldest first.
@@ -134,9 +152,14 @@ func (s *Set) Warnings() []Warning {
 	defer s.mu.Unlock()
 	all := []Warning{}
 	for _, f := range s.watched {
-		if f.missed() && !f.expectedToMiss() {
-			all = append(all, Warning{f.id, f.warning()})
+		if !f.missed() || f.expectedToMiss() {
+			continue
 		}
+		w := Warning{ID: f.id, Message: f.warning()}
+		if f.id > s.asked && !f.mayMissByChance() {
+			w.Failure = f.failure()
+		}
+		all = append(all, w)
 	}
 	return all
 }
@@ -158,6 +181,21 @@ func (s *Set) watch(f *fault) {
 func (f *fault) expectedToMiss() bool {
 	met := func(aim string, n *names) bool { return aim == "" || n.mayHave(aim) }
 	return f.counted && met(f.ClientID, &f.seen.clients) && met(f.Group, &f.seen.groups) && met(f.TransactionalID, &f.seen.transactionalIDs)
+}
+
+// mayMissByChance reports whether a hit depends on what a test rarely controls: which broker or partition
+// a client chooses, or how many requests it needs.
+func (f *fault) mayMissByChance() bool {
+	return f.Broker != nil || f.Partitions != nil || f.original.Skip > 0
+}
+
+func (f *fault) failure() string {
+	text := f.warning()
+	if len(f.seen.keys) > 0 {
+		apis := slicesx.SortedSet(slicesx.Map(f.seen.keys, APIName))
+		text += ". The requests that came were " + humanize.Series(apis)
+	}
+	return text + ". If you expect no hit, ask for the fault's hits in the test"
 }
 
 func (f *fault) warning() string {

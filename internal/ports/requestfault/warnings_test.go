@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 func mustApply(t testing.TB, s *Set, r Request) {
@@ -41,6 +43,71 @@ func TestWarningNamesOnlyTheSendersOfItsTime(t *testing.T) {
 	for i, want := range []string{`the clients "a" and "b"; no group`, `the clients "b" and "c"; no group`} {
 		if got := s.Warnings()[i].Message; !strings.HasSuffix(got, want) {
 			t.Errorf("%q should end with %q", got, want)
+		}
+	}
+}
+
+func TestWhichMissesFailATest(t *testing.T) {
+	cluster := Cluster{Brokers: []kafka.BrokerID{0}, Serves: func(kmsg.Key) bool { return true }}
+	for name, tc := range map[string]struct {
+		aim   Request
+		fails bool
+	}{
+		"no aim":    {Request{}, true},
+		"client":    {Request{ClientID: "other"}, true},
+		"topic":     {Request{Topic: "t", NewTopic: true}, true},
+		"broker":    {Request{Broker: new(kafka.BrokerID(0))}, false},
+		"partition": {Request{Partitions: []string{"t-0"}, NewTopic: true}, false},
+		"skip":      {Request{Skip: 1}, false},
+	} {
+		var s Set
+		tc.aim.Op, tc.aim.API = OpLose, "Produce"
+		if _, err := s.Apply(tc.aim, cluster); err != nil {
+			t.Fatal(err)
+		}
+		if tc.aim.Skip > 0 { // uses the skip up
+			s.Take(Arrival{Request: kmsg.NewPtrProduceRequest()})
+		}
+		if w := s.Warnings()[0]; (w.Failure != "") != tc.fails {
+			t.Errorf("%s: %+v", name, w)
+		}
+	}
+}
+
+func TestAskingForHitsAllowsTheMissesSoFar(t *testing.T) {
+	var s Set
+	mustApply(t, &s, Request{Op: OpLose, API: "Produce"})
+	mustApply(t, &s, Request{Op: OpLose, API: "EndTxn", ClientID: "misspelled"})
+	if _, err := s.AwaitHits(t.Context(), "EndTxn", 0); err != nil {
+		t.Fatal(err)
+	}
+	mustApply(t, &s, Request{Op: OpLose, API: "Fetch"}) // by the next test
+	for i, fails := range []bool{false, false, true} {
+		if w := s.Warnings()[i]; (w.Failure != "") != fails {
+			t.Errorf("%+v", w)
+		}
+	}
+}
+
+func TestFailureNamesEveryKindOfRequestOfItsTime(t *testing.T) {
+	var s Set
+	mustApply(t, &s, Request{Op: OpLose, API: "OffsetCommit"})
+	for _, key := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat,
+		kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.Fetch, kmsg.Fetch, kmsg.Produce, kmsg.UpdateMetadata} {
+		s.See("app", key.Request())
+	}
+	mustApply(t, &s, Request{Op: OpLose, API: "OffsetCommit"})
+	s.See("app", kmsg.NewPtrFetchRequest())
+	s.See("app", kmsg.NewPtrTxnOffsetCommitRequest())
+	mustApply(t, &s, Request{Op: OpLose, API: "OffsetCommit"})
+	for i, want := range []string{
+		"were ApiVersions, Fetch, FindCoordinator, Heartbeat, JoinGroup, ListOffsets, Metadata, OffsetFetch, Produce, SyncGroup and TxnOffsetCommit",
+		"were Fetch and TxnOffsetCommit",
+		"no request of any client",
+	} {
+		want += ". If you expect no hit, ask for the fault's hits in the test"
+		if w := s.Warnings()[i]; !strings.HasPrefix(w.Failure, w.Message) || !strings.HasSuffix(w.Failure, want) {
+			t.Errorf("%q should end with %q", w.Failure, want)
 		}
 	}
 }
