@@ -46,8 +46,8 @@
 // # Reassignment
 //
 // [Cluster.Reassign] starts a reassignment through /admin/reassign_partitions, and [Cluster.AwaitReassignment]
-// waits for its end. To hold it halfway, first call [Cluster.Pause] for a broker that gets a new replica.
-// Example_reassignment in this package's example_test.go does that.
+// waits for its end. To act before it ends, start it with [Cluster.ReassignAndHold], as Example_reassignment in
+// this package's example_test.go does.
 //
 // To write the znode yourself, connect a ZooKeeper client to Cluster.ZooKeeper. Package zkpaths has the
 // path and encodes the plan:

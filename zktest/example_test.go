@@ -79,7 +79,7 @@ func ExampleNewCluster() {
 }
 
 // A partition is reassigned from brokers 2 and 1 to brokers 3 and 1. The controller cannot finish
-// until the new replica is in sync, so pausing broker 3 holds the reassignment halfway.
+// until the new replica is in sync, which a hold prevents until AwaitReassignment.
 func Example_reassignment() {
 	ctx := context.Background()
 	c, err := zktest.NewCluster(ctx, zktest.Fixture(), zktest.Topic("orders", 1, 2))
@@ -97,17 +97,11 @@ func Example_reassignment() {
 	}
 	show("before")
 
-	if err := c.Pause(ctx, 3); err != nil {
-		log.Fatal(err)
-	}
-	if err := c.Reassign(ctx, "orders", 0, 3, 1); err != nil {
+	if err := c.ReassignAndHold(ctx, "orders", 0, 3, 1); err != nil {
 		log.Fatal(err)
 	}
 	show("halfway")
 
-	if err := c.Resume(ctx, 3); err != nil {
-		log.Fatal(err)
-	}
 	if err := c.AwaitReassignment(ctx, "orders", 0); err != nil {
 		log.Fatal(err)
 	}

@@ -7,14 +7,23 @@ import (
 )
 
 // Reassign asks for a partition's new replicas through /admin/reassign_partitions, with the preferred leader first. It
-// returns when the controller has started the reassignment, or with the controller's reason for refusing it. To keep
-// the reassignment from ending, first call [Cluster.Pause] for a broker that gets a new replica.
+// returns when the controller has started the reassignment, or with the controller's reason for refusing it. The
+// reassignment ends within moments; to act before that, call [Cluster.ReassignAndHold].
 func (c *Cluster) Reassign(ctx context.Context, topic string, partition int32, replicas ...kafka.BrokerID) error {
-	return named(c.checked(ctx).Reassign(ctx, kafka.TopicPartition{Topic: topic, Partition: partition}, replicas))
+	return named(c.checked(ctx).Reassign(ctx, kafka.TopicPartition{Topic: topic, Partition: partition}, replicas, false))
 }
 
-// AwaitReassignment waits until a partition has no reassignment, and the live brokers name its new replicas. If ctx
-// ends first, or after 30 s if it has no deadline, the error says which replicas are not in sync.
+// ReassignAndHold is like [Cluster.Reassign], but the partition's new replicas fetch nothing, so the reassignment
+// cannot end. It fails if replicas has no new one. Other partitions are not affected.
+//
+// [Cluster.AwaitReassignment], [Cluster.Heal] and [Cluster.Reset] end the hold, and so does deleting the topic or
+// replacing the plan. It outlasts restarts and [Cluster.Resume], and is not among the [Cluster.Faults].
+func (c *Cluster) ReassignAndHold(ctx context.Context, topic string, partition int32, replicas ...kafka.BrokerID) error {
+	return named(c.checked(ctx).Reassign(ctx, kafka.TopicPartition{Topic: topic, Partition: partition}, replicas, true))
+}
+
+// AwaitReassignment ends a partition's hold, and waits until it has no reassignment and the live brokers name its new
+// replicas. If ctx ends first, the error says which replicas are not in sync.
 func (c *Cluster) AwaitReassignment(ctx context.Context, topic string, partition int32) error {
 	_, err := c.checked(ctx).AwaitReassignment(ctx, kafka.TopicPartition{Topic: topic, Partition: partition})
 	return named(err)

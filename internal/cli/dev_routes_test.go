@@ -169,6 +169,28 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 	printedBy(t, "fault", "pause", "1", "--follower", "2", "--admin", c.admin)
 }
 
+func TestFixtureHoldsAReassignment(t *testing.T) {
+	c, _ := devWithRoutes(t, "--topic", "t:1:1")
+	plan := func(replicas, hold string) string {
+		return `{"topic":"t","partition":0,"replicas":[` + replicas + `],"hold":` + hold + `}`
+	}
+	if status, answer := c.send("reassignments", plan("1,2,3", "1")); status != http.StatusBadRequest {
+		t.Error(status, answer)
+	}
+	c.ok("reassignments", plan("1,2,3", "true"), new(any))
+	if status, answer := c.send("partitions/t/0?isr=1,2,3&timeout_ms=200", ""); status != http.StatusGatewayTimeout || !strings.Contains(answer, "a hold keeps") {
+		t.Error(status, answer)
+	}
+	c.ok("reassignments/t/0", "", new(any))
+	if isr := c.partition("").ISR; len(isr) != 3 {
+		t.Errorf("the ISR is %v", isr)
+	}
+	if status, answer := c.send("reassignments", plan("3,2,1", "true")); status != http.StatusConflict || !strings.Contains(answer, "start one more broker") {
+		t.Error(status, answer)
+	}
+	c.ok("reassignments", plan("3,2,1", "false"), new(any))
+}
+
 func TestFixtureFailsTheCreationOfATopic(t *testing.T) {
 	c, ready := devWithRoutes(t)
 	c.ok("faults", `{"op":"fail-request","api":"create_topics","topic":"new","error":"POLICY_VIOLATION"}`, new(any))
@@ -180,7 +202,7 @@ func TestFixtureFailsTheCreationOfATopic(t *testing.T) {
 }
 
 func TestFaultsNameABrokerOfAnotherProcess(t *testing.T) {
-	c, ready := devWithRoutes(t, "--brokers=1")
+	c, ready := devWithRoutes(t, "--brokers=1", "--topic", "t:1:1")
 	startProgram(t, testenv.Command(t.Context(), installed(t), "broker", "--ids", "7", "--zookeeper", ready["zookeeper"]))
 	testenv.Eventually(t, "broker 7", func() bool {
 		return run(t.Context(), []string{"zk", "get", "/brokers/ids/7", "--zookeeper", ready["zookeeper"]}, io.Discard) == nil
@@ -188,6 +210,10 @@ func TestFaultsNameABrokerOfAnotherProcess(t *testing.T) {
 	printedBy(t, "fault", "pause", "1", "--follower", "7", "--admin", c.admin)
 	c.ok("faults", `{"op":"cut","broker":1,"peer":7}`, new(any))
 	if status, answer := c.send("faults", `{"op":"kill","broker":7}`); status != http.StatusConflict || !strings.Contains(answer, "another process") {
+		t.Error(status, answer)
+	}
+	status, answer := c.send("reassignments", `{"topic":"t","partition":0,"replicas":[1,7],"hold":true}`)
+	if status != http.StatusConflict || !strings.Contains(answer, "cannot be held, because broker 7 runs in another process") {
 		t.Error(status, answer)
 	}
 }

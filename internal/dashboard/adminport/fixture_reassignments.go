@@ -7,17 +7,25 @@ import (
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// reassignmentBody is the request of POST /fixture/reassignments, and the answer of both routes for reassignments.
+// reassignmentBody is the answer of GET /fixture/reassignments.
 type reassignmentBody struct {
 	Topic     string           `json:"topic"`
 	Partition int32            `json:"partition"`
 	Replicas  []kafka.BrokerID `json:"replicas"`
 }
 
+// reassignmentRequest is the request of POST /fixture/reassignments, and its answer.
+type reassignmentRequest struct {
+	Topic     string           `json:"topic"`
+	Partition int32            `json:"partition"`
+	Replicas  []kafka.BrokerID `json:"replicas"`
+	Hold      bool             `json:"hold,omitempty"`
+}
+
 var reassignmentParameters = map[string]string{"timeout_ms": timeoutTakes}
 
 func (f testCluster) reassign(r *http.Request) (any, error) {
-	var asked reassignmentBody
+	var asked reassignmentRequest
 	body, err := readObject(r)
 	if err == nil {
 		err = body.decode(&asked)
@@ -31,7 +39,7 @@ func (f testCluster) reassign(r *http.Request) (any, error) {
 		}
 	}
 	tp := kafka.TopicPartition{Topic: asked.Topic, Partition: asked.Partition}
-	return asked, f.within(fixture.Timeout).Reassign(r.Context(), tp, asked.Replicas)
+	return asked, f.within(fixture.Timeout).Reassign(r.Context(), tp, asked.Replicas, asked.Hold)
 }
 
 func (f testCluster) awaitReassignment(r *http.Request) (any, error) {

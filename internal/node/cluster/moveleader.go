@@ -67,6 +67,9 @@ func (c *Cluster) checkMove(ctx context.Context, tp kafka.TopicPartition, now ka
 	if now.Leader == kafka.NoLeader {
 		return errkind.NotNow("%s has no leader to move; start one of its replicas %s", tp, humanize.BrokerList(replicas))
 	}
+	if len(c.HeldReplicas(tp)) > 0 {
+		return errkind.NotNow("the leader of %s cannot be moved while its reassignment is held; wait for the reassignment first, or stop broker %d", tp, now.Leader)
+	}
 	for _, id := range needed {
 		if slices.Contains(replicas, id) && !slices.Contains(now.ISR, id) {
 			return errkind.NotNow("broker %d cannot become the leader of %s while broker %d is not in its ISR %s; end that one's faults first", to, tp, id, humanize.BrokerList(now.ISR))

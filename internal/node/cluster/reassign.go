@@ -20,14 +20,8 @@ import (
 // started the reassignment and the live brokers know of it, or with the reason why the controller has refused it.
 // The target must pass reassignment.CheckTarget.
 func (c *Cluster) Reassign(ctx context.Context, tp kafka.TopicPartition, target []kafka.BrokerID) error {
-	if _, err := c.Replicas(tp); err != nil {
+	if err := c.checkReassignment(tp, target); err != nil {
 		return err
-	}
-	if err := c.CheckBrokers(target...); err != nil { // the controller would wait for such a broker forever
-		return err
-	}
-	if c.claimedByKRaft() || c.controlledFromOutside() {
-		return errkind.NotNow("the controller runs outside this cluster; reassign %s with an admin client", tp)
 	}
 	var refusal atomic.Pointer[controller.Problem]
 	defer c.Notes.Problems.Watch(func(p controller.Problem) {
@@ -64,7 +58,21 @@ func (c *Cluster) Reassign(ctx context.Context, tp kafka.TopicPartition, target 
 	if err != nil {
 		return err
 	}
+	defer c.endOutdatedHolds(tp)
 	return c.AwaitMetadata(ctx)
+}
+
+func (c *Cluster) checkReassignment(tp kafka.TopicPartition, target []kafka.BrokerID) error {
+	if _, err := c.Replicas(tp); err != nil {
+		return err
+	}
+	if err := c.CheckBrokers(target...); err != nil { // the controller would wait for such a broker forever
+		return err
+	}
+	if c.claimedByKRaft() || c.controlledFromOutside() {
+		return errkind.NotNow("the controller runs outside this cluster; reassign %s with an admin client", tp)
+	}
+	return nil
 }
 
 // pollController is like Poll, but calls done between two events of the active controller. If that controller
@@ -158,9 +166,10 @@ func (c *Cluster) reassignmentOf(tp kafka.TopicPartition) (target []kafka.Broker
 	return a.Target(), a.Reassigning(), nil
 }
 
-// AwaitReassignment waits until a partition has no reassignment, and returns its replicas. If ctx ends first, it
-// returns the target with the error. It checks once even if ctx has ended.
+// AwaitReassignment ends a partition's hold, waits until it has no reassignment, and returns its replicas. If ctx ends
+// first, it returns the target with the error. It checks once even if ctx has ended.
 func (c *Cluster) AwaitReassignment(ctx context.Context, tp kafka.TopicPartition) (target []kafka.BrokerID, err error) {
+	c.endHolds(func(h *hold) bool { return h.tp == tp })
 	ended := func() (bool, error) {
 		var running bool
 		target, running, err = c.reassignmentOf(tp)

@@ -66,6 +66,7 @@ func (c *Cluster) reset(ctx context.Context, o *origin) error {
 	release := c.holdClients()
 	defer release()
 	c.Brokers.AwaitDeaths(ctx)
+	c.endAllHolds()
 	if err := c.replaceBrokers(ctx, o); err != nil {
 		return err
 	}
