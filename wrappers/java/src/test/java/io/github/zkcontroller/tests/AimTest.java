@@ -82,7 +82,7 @@ class AimTest {
   }
 
   private static List<Long> lostOffsets(Cluster kafka) {
-    return kafka.lostRecordsStrict().stream()
+    return kafka.lostRecords().stream()
         .flatMap(loss -> LongStream.rangeClosed(loss.firstOffset(), loss.lastOffset()).boxed()).collect(toList());
   }
 

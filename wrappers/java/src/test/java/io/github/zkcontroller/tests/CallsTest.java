@@ -83,7 +83,7 @@ class CallsTest {
       case "change-address": return kafka.changeAddress(parseInt(a[0]));
       case "records": return kafka.records(a[0]).stream().map(CallsTest::describe).collect(joining(" "));
       case "lost":
-        return (a.length > 0 ? kafka.lostRecordsStrict() : kafka.lostRecords()).stream()
+        return kafka.lostRecords().stream()
             .map(l -> l.topic() + "-" + l.partition() + ":" + l.firstOffset() + "-" + l.lastOffset()).collect(joining(" "));
       case "produce": produce(a[0], a[1], a[2]); break;
       case "new":
