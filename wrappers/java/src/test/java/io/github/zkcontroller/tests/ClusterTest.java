@@ -1,5 +1,6 @@
 package io.github.zkcontroller.tests;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -11,7 +12,10 @@ import io.github.zkcontroller.ClusterException;
 import io.github.zkcontroller.KafkaCluster;
 import io.github.zkcontroller.Only;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.Proxy;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +52,14 @@ class ClusterTest {
     assertEquals(Set.of(1, 2), kafka.brokers().keySet());
     assertEquals(Set.of(kafka.bootstrapServers().split(",")), Set.copyOf(kafka.brokers().values()));
     assertTrue(kafka.zookeeper().matches("127\\.0\\.0\\.1:\\d+"), kafka.zookeeper());
+  }
+
+  @Test
+  @KafkaCluster(brokers = 1)
+  void dashboardIsServed(Cluster kafka) throws Exception {
+    try (InputStream page = URI.create(kafka.dashboard()).toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+      assertContains(new String(page.readAllBytes(), UTF_8), "<html");
+    }
   }
 
   @Test
