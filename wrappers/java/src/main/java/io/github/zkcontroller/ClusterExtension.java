@@ -4,8 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
 import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -20,7 +22,7 @@ import org.opentest4j.TestAbortedException;
 
 /** Ties clusters to the life cycle of tests, as {@link KafkaCluster} describes. */
 final class ClusterExtension implements TestInstancePreConstructCallback, BeforeAllCallback, BeforeEachCallback,
-    ParameterResolver, InvocationInterceptor, AfterEachCallback, AfterAllCallback {
+    BeforeTestExecutionCallback, ParameterResolver, InvocationInterceptor, AfterTestExecutionCallback, AfterEachCallback, AfterAllCallback {
   private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(ClusterExtension.class);
 
   // With Lifecycle.PER_CLASS, JUnit makes the instance, and Spring its context, before beforeAll.
@@ -36,7 +38,18 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    cluster(context);
+    Cluster cluster = cluster(context); // first, because JUnit closes what a store holds in reverse order
+    context.getStore(NAMESPACE).put(MissCheck.class, new MissCheck(context, cluster));
+  }
+
+  @Override
+  public void beforeTestExecution(ExtensionContext context) {
+    faultOwner(context).setInBody(true);
+  }
+
+  @Override
+  public void afterTestExecution(ExtensionContext context) {
+    faultOwner(context).setInBody(false);
   }
 
   @Override
@@ -55,15 +68,21 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
     return cluster;
   }
 
-  // The failure of a dynamic test does not reach afterEach.
+  // Dynamic tests share their factory's teardown, and one may set a fault for the next, so their faults are the factory's.
   @Override
   public void interceptDynamicTest(Invocation<Void> test, DynamicTestInvocationContext dynamic, ExtensionContext context)
       throws Throwable {
+    FaultOwner before = FaultOwner.current();
+    FaultOwner factory = faultOwner(context);
+    factory.makeCurrent();
     try {
       test.proceed();
-    } catch (Throwable failure) {
+    } catch (Throwable failure) { // which does not reach the factory's context
+      factory.allowMisses();
       printTimeline(context, failure);
       throw failure;
+    } finally {
+      before.makeCurrent();
     }
   }
 
@@ -75,6 +94,10 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
   @Override
   public void afterAll(ExtensionContext context) {
     afterEach(context);
+  }
+
+  private static FaultOwner faultOwner(ExtensionContext test) {
+    return test.getStore(NAMESPACE).get(MissCheck.class, MissCheck.class).owner;
   }
 
   /** Returns the cluster of a test or class, and starts it if need be. A class may have none. */
@@ -131,17 +154,20 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
 
   private static void printTimeline(ExtensionContext context, Throwable failure) {
     Running running = context.getStore(NAMESPACE).get(Running.class, Running.class);
-    if (running == null || failure instanceof TestAbortedException) {
-      return;
+    if (running != null && !(failure instanceof TestAbortedException)) {
+      printTimeline(context, running.cluster);
     }
+  }
+
+  private static void printTimeline(ExtensionContext context, Cluster cluster) {
     StringBuilder text = new StringBuilder("Kafka cluster timeline of " + context.getDisplayName() + ":\n");
     try {
-      running.cluster.timeline().forEach(event -> text.append("  ").append(event).append('\n'));
-      List<String> missed = running.cluster.missedFaults();
+      cluster.timeline().forEach(event -> text.append("  ").append(event).append('\n'));
+      List<String> missed = cluster.missedFaults();
       if (!missed.isEmpty()) {
         text.append("Kafka faults that hit nothing:\n  ").append(String.join("\n  ", missed)).append('\n');
       }
-      String output = running.cluster.output();
+      String output = cluster.output();
       if (!output.isEmpty()) {
         text.append("Kafka cluster warnings:\n  ").append(output.replace("\n", "\n  ")).append('\n');
       }
@@ -151,6 +177,35 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
       text.append("  not available: ").append(e).append('\n');
     }
     System.err.print(text); // in one piece, because tests may run in parallel
+  }
+
+  /**
+   * Fails a test whose faults have hit nothing. A closing consumer can be the hit, so this does not happen in afterEach, but when JUnit
+   * closes the test's store: after the callbacks of all other extensions, and after the fields with {@code @AutoClose}.
+   */
+  @SuppressWarnings("deprecation") // as for Running
+  private static final class MissCheck implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    final FaultOwner owner;
+    private final ExtensionContext test;
+    private final Cluster cluster;
+
+    MissCheck(ExtensionContext test, Cluster cluster) {
+      this.owner = FaultOwner.begin(test.getRequiredTestClass().getName() + "." + test.getRequiredTestMethod().getName());
+      this.test = test;
+      this.cluster = cluster;
+    }
+
+    @Override
+    public void close() {
+      if (test.getExecutionException().isPresent()) { // it has failed or was aborted
+        owner.allowMisses();
+      }
+      List<String> failures = owner.end();
+      if (!failures.isEmpty()) {
+        printTimeline(test, cluster);
+        throw new AssertionError(String.join("\n", failures));
+      }
+    }
   }
 
   /** A cluster that JUnit closes after all callbacks of its owner, so after Spring's context. */

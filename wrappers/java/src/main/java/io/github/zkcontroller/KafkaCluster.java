@@ -11,6 +11,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Gives each test a fresh cluster, which it takes as a {@link Cluster} parameter. The annotation
  * nearest to the test counts: that of its method, its class, or an enclosing class.
+ *
+ * <p>A test fails after its teardown if none of the faults on requests that its body has set hit anything. It only gets a warning if
+ * each is aimed at a broker or partition or skips requests, or if it has called {@link Cluster#missedFaults}. A test that expects no
+ * hit asks for {@link Cluster#hits}. The dynamic tests of a factory count as one test.
  */
 @Documented
 @Inherited

@@ -11,6 +11,7 @@ import org.junit.platform.launcher.TestIdentifier;
 /**
  * Warns at the end of each test or class of its faults that hit nothing. Only JUnit uses it. Unlike an extension, a
  * listener also covers the clusters of {@code @EmbeddedKafka} and those that tests start themselves.
+ * It cannot fail a test, so {@link KafkaCluster}'s extension takes over the faults of its own tests.
  */
 public final class MissedFaultListener implements TestExecutionListener {
   private final Map<String, FaultOwner> running = new ConcurrentHashMap<>();

@@ -146,6 +146,7 @@ class ClusterTest {
     assertEquals("lose-answer", kafka.faults().get(0).get("op"));
     kafka.heal();
     assertEquals(List.of(), kafka.faults());
+    assertEquals(0, kafka.hits("EndTxn"));
   }
 
   @Test

@@ -343,6 +343,7 @@ class ExtensionTest {
     assertFalse(output.contains("skipped"), output);
   }
 
+  // With skip, a miss does not fail its test.
   @KafkaCluster(brokers = 1, perClass = true)
   @Execution(ExecutionMode.CONCURRENT)
   static class Missing {
@@ -355,7 +356,7 @@ class ExtensionTest {
 
     @RepeatedTest(2)
     void cleared(Cluster kafka) throws Exception {
-      kafka.loseAnswer("Produce", Only.named("cleared"));
+      kafka.loseAnswer("Produce", Only.named("cleared"), Only.skip(1));
       TOGETHER.await(ClusterTest.PATIENCE.toSeconds(), TimeUnit.SECONDS);
       kafka.clearRequestFaults();
     }
@@ -363,7 +364,7 @@ class ExtensionTest {
     @Test
     @KafkaCluster(brokers = 1)
     void own(Cluster kafka) {
-      kafka.loseAnswer("Produce", Only.named("own"));
+      kafka.loseAnswer("Produce", Only.named("own"), Only.skip(1));
     }
 
     @Test
