@@ -232,7 +232,7 @@ func (c *caller) call(name string, args []string) (any, error) {
 		records, err := k.Records(ctx, args[0])
 		return strings.Join(slicesx.Map(records, describeRecord), " "), err
 	case "lost":
-		losses, err := k.LostRecordsWith(ctx, zktest.LossOptions{Strict: len(args) > 0})
+		losses, err := k.LostRecords(ctx)
 		return strings.Join(slicesx.Map(losses, func(l zktest.Loss) string {
 			return fmt.Sprintf("%s-%d:%d-%d", l.Topic, l.Partition, l.FirstOffset, l.LastOffset)
 		}), " "), err

@@ -26,17 +26,6 @@ type Loss struct {
 	Merged bool
 }
 
-// LossOptions are the options of [Cluster.LostRecordsWith].
-type LossOptions struct {
-	// Strict has no effect, because every call is strict: it fails if it cannot check every acknowledged record.
-	Strict bool
-}
-
-// LostRecordsWith is the same as [Cluster.LostRecords].
-func (c *Cluster) LostRecordsWith(ctx context.Context, _ LossOptions) ([]Loss, error) {
-	return c.LostRecords(ctx)
-}
-
 // LostRecords returns the acknowledged records that a read_committed consumer finds missing, by partition, election
 // and offset. It waits for elections that are under way, as after a Crash. Retention, compaction, deletions on request
 // and aborted transactions are no loss, and neither are records whose answer a fault has kept from their producer.

@@ -115,7 +115,7 @@ func TestClusterOnOldDataProvesNothing(t *testing.T) {
 	options := []zktest.Option{zktest.Fixture(), zktest.InMemory(), zktest.DataDir(t.TempDir()), zktest.Topic("t", 1, 2)}
 	for _, resumed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			_, err := zktest.StartCluster(t, options...).LostRecordsWith(t.Context(), zktest.LossOptions{})
+			_, err := zktest.StartCluster(t, options...).LostRecords(t.Context())
 			if resumed {
 				wantError(t, err, "an earlier run")
 			} else {

@@ -131,7 +131,7 @@ func TestFixtureRoutesRefuseBadInput(t *testing.T) {
 		`partitions/t/0?isr=1,7`:                                    "404 broker 7 does not exist",
 		`partitions/t/0?isr=1&timeout_ms=0`:                         "504 waited 0s for t-0 to have ISR [1]; it has leader ",
 		`records/t?timeout_ms=0`:                                    `400 timeout_ms "0": give`,
-		`lost-records?strict=false`:                                 `400 strict "false": give`,
+		`lost-records?strict=true`:                                  `400 unknown parameter "strict"`,
 		`lost-records?timeout_ms=0`:                                 `400 timeout_ms "0": give`,
 		`faults {"op":"fail-request","applied":"yes"}`:              "400 applied: found a JSON string where true or false belongs",
 		`topics {}`:                                                  "400 no name",

@@ -198,7 +198,7 @@ func TestFixtureRecords(t *testing.T) {
 	call("GET groups/billing?committed=orders&timeout_ms=10")
 	call("GET listeners/PLAINTEXT")
 	call("GET listeners/SSL")
-	call("GET lost-records?strict=true", "losses")
+	call("GET lost-records", "losses")
 	call(`POST faults {"op":"reset"}`, "op")
 	call("GET records/orders", "records")
 	checkFacts(t, "fixture-records", facts)

@@ -34,9 +34,9 @@ func TestKillAtProduce(t *testing.T) {
 					check(t, d.producer(f, c.setting).do(append([]string{"write", "orders"}, written...)...))
 
 					var lost struct{ Losses []loss }
-					f.get("lost-records?strict=true", &lost)
+					f.get("lost-records", &lost)
 					if !slices.Equal(lost.Losses, c.losses) {
-						t.Errorf("the strict list is %+v, want %+v", lost.Losses, c.losses)
+						t.Errorf("the list is %+v, want %+v", lost.Losses, c.losses)
 					}
 					if kept := f.values("orders"); !slices.Equal(kept, c.kept) {
 						t.Errorf("the topic has %q, want %q", kept, c.kept)
