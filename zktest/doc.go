@@ -40,6 +40,9 @@
 // A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
 // for the result with [Cluster.AwaitLeader] or [Cluster.Await].
 //
+// FailRequests, DelayRequests, LoseAnswers and KillAt act on clients' requests. A test fails if none of
+// these faults hits anything; see [StartCluster].
+//
 // [Cluster.LostRecords] lists the acknowledged records that are lost, and [Cluster.Records]
 // returns a topic's committed records. Both first wait for elections that are under way.
 //

@@ -95,6 +95,18 @@ func TestAppliedErrorsOfProduce(t *testing.T) {
 	})
 }
 
+func TestTimeoutWithoutAcksHits(t *testing.T) {
+	for notApplied, records := range map[bool]int64{false: 1, true: 0} {
+		withFaults(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+			check(t, c.FailRequests(zktest.Requests{API: "Produce", Times: 1, NotApplied: notApplied}, "REQUEST_TIMED_OUT"))
+			check(t, produceOne(ctx, c.Client(t, "", kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))))
+			time.Sleep(time.Second) // the producer does not wait for the broker
+			mustHaveHits(t, c, "Produce", 1)
+			mustHold(ctx, t, c, "one", records)
+		})
+	}
+}
+
 func TestAppliedTimeouts(t *testing.T) {
 	withFaults(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		admin := kadm.NewClient(c.Client(t, ""))
@@ -349,8 +361,11 @@ func TestErrorWithoutItsStateWarns(t *testing.T) {
 		log := &logged{TB: t}
 		c := zktest.StartCluster(log, zktest.InMemory())
 		check(t, c.FailRequests(zktest.Requests{API: "Produce"}, "NOT_ENOUGH_REPLICAS"))
-		check(t, c.FailRequests(appliedOnce("Produce"), "REQUEST_TIMED_OUT"))
+		check(t, c.FailRequests(zktest.Requests{API: "Produce"}, "REQUEST_TIMED_OUT"))
+		check(t, c.FailRequests(zktest.Requests{API: "Heartbeat", NotApplied: true}, "UNKNOWN_MEMBER_ID"))
 		check(t, c.FailRequests(zktest.Requests{API: "Heartbeat"}, "UNKNOWN_MEMBER_ID"))
+		wantError(t, c.FailRequests(zktest.Requests{API: "Produce", Applied: true, NotApplied: true}, "REQUEST_TIMED_OUT"), "leave one out")
+		mustHaveHits(t, c, "Heartbeat", 0)
 		want := []string{"zktest: warning: this fault only sends UNKNOWN_MEMBER_ID, but when Kafka sends that to Heartbeat, " +
 			"the member is removed from its group; set applied to bring that about"}
 		if !slices.Equal(log.lines, want) {

@@ -307,6 +307,7 @@ func TestFaultsAreListedAndHealed(t *testing.T) {
 					t.Errorf("left: %+v, %q, %v; the ISR is %v", left, c.RequestFaults(), err, p.ISR)
 				}
 				check(t, produceOne(ctx, admin(t, c)))
+				mustHaveHits(t, c, "Produce", 0)
 			}, zktest.Topic("one", 1, 3))
 		})
 	}

@@ -21,7 +21,7 @@ func (c *Cluster) logTimeline(t testing.TB) {
 	if lines := c.Timeline(); len(lines) > 0 {
 		t.Log("Kafka timeline:\n" + strings.Join(lines, "\n"))
 	}
-	if missed := c.MissedFaults(); len(missed) > 0 {
+	if missed := c.parts.RequestFaults().Missed(); len(missed) > 0 {
 		t.Log("Kafka faults that hit nothing:\n" + strings.Join(missed, "\n"))
 	}
 }

@@ -58,11 +58,14 @@ func TestTimelineEscapesNamesOnce(t *testing.T) {
 // loggingTest is a user's test whose log the real test can read.
 type loggingTest struct {
 	innerTest
-	log string
+	log     string
+	skipped bool
 }
 
-func (l *loggingTest) Failed() bool    { return l.failure != "" }
-func (l *loggingTest) Log(args ...any) { l.log += fmt.Sprintln(args...) }
+func (l *loggingTest) Failed() bool      { return l.failure != "" }
+func (l *loggingTest) Skipped() bool     { return l.skipped }
+func (l *loggingTest) Error(args ...any) { l.failure += fmt.Sprint(args...) }
+func (l *loggingTest) Log(args ...any)   { l.log += fmt.Sprintln(args...) }
 
 func TestOnlyAFailedTestLogsTheTimeline(t *testing.T) {
 	for _, failure := range []string{"", "wrong"} {

@@ -64,6 +64,7 @@ func TestPassingTestWarnsOfAFaultThatHitNothing(t *testing.T) {
 				if tc.counted {
 					mustHaveHits(t, c, tc.which.API, 0)
 				}
+				c.MissedFaults() // or else a miss would fail the test
 				log := inner.end()
 				warns := strings.HasPrefix(log, "zktest: warning: a fault hit nothing: ") && strings.Count(log, "\n") == 1
 				if warns != (tc.want != "") || !strings.HasSuffix(strings.TrimSpace(log), tc.want) {
@@ -71,37 +72,6 @@ func TestPassingTestWarnsOfAFaultThatHitNothing(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-func TestSharedClusterWarnsTheTestThatSetTheFault(t *testing.T) {
-	owner := newLoggingTest(t)
-	c := zktest.StartCluster(owner, zktest.InMemory(), zktest.Brokers(1))
-	check(t, c.LoseAnswers(zktest.Requests{API: "EndTxn", Name: "owners"}))
-	wantOnly := func(log, name string) {
-		if strings.Count(log, "hit nothing") != 1 || !strings.Contains(log, "("+name+")") {
-			t.Errorf("the log should name only the fault %s:\n%s", name, log)
-		}
-	}
-	for _, name := range []string{"first", "second"} {
-		inner := newLoggingTest(t)
-		c.WarnOfMissedFaults(inner)
-		check(t, c.LoseAnswers(zktest.Requests{API: "EndTxn", Name: name}))
-		wantOnly(inner.end(), name)
-	}
-	wantOnly(owner.end(), "owners")
-}
-
-func TestFaultThatAResetHasClearedStillWarns(t *testing.T) {
-	c := zktest.StartCluster(t, zktest.Fixture(), zktest.InMemory(), zktest.Brokers(1))
-	for _, name := range []string{"first", "second"} {
-		inner := newLoggingTest(t)
-		c.WarnOfMissedFaults(inner)
-		check(t, c.LoseAnswers(zktest.Requests{API: "EndTxn", Name: name}))
-		check(t, c.Reset(t.Context()))
-		if log := inner.end(); strings.Count(log, "hit nothing") != 1 || !strings.Contains(log, "("+name+")") {
-			t.Errorf("the log should name only the fault %s:\n%s", name, log)
-		}
 	}
 }
 
@@ -118,7 +88,7 @@ func TestWarningReachesStandardErrorWithoutV(t *testing.T) {
 		check(t, flag.Set("test.v", v))
 		inner := newLoggingTest(t)
 		c := zktest.StartCluster(inner, zktest.InMemory(), zktest.Brokers(1))
-		check(t, c.LoseAnswers(zktest.Requests{API: "EndTxn", Name: "v-" + v}))
+		check(t, c.LoseAnswers(zktest.Requests{API: "EndTxn", Name: "v-" + v, Skip: 1}))
 		inner.end()
 	}
 	c, err := zktest.NewCluster(t.Context(), zktest.InMemory(), zktest.Brokers(1))

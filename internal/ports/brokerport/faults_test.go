@@ -33,7 +33,11 @@ func newFaulted(t *testing.T) *faulted {
 	return f
 }
 
+// apply sets a fault. These tests want only its error, without the state that the error reports.
 func (f *faulted) apply(r requestfault.Request) error {
+	if r.Op == requestfault.OpFail && r.Applied == nil {
+		r.Applied = new(false)
+	}
 	_, err := f.Apply(r, requestfault.Cluster{Topics: []string{"orders", "secret"}, Partitions: func(string) int { return 9 },
 		Serves: func(kmsg.Key) bool { return true }})
 	return err
@@ -244,6 +248,18 @@ func TestFailedProduceWithoutAcks(t *testing.T) {
 		}
 	}
 	f.as(t, "admin").expect(sample(kmsg.ListOffsets, 1, "orders", "secret"), "orders 1 secret 0", "Offset")
+}
+
+func TestAppliedErrorWithoutAcksClosesTheConnection(t *testing.T) {
+	f := newFaulted(t)
+	check(t, f.apply(requestfault.Request{Op: requestfault.OpFail, API: "Produce", Error: injected.String(), Applied: new(true)}))
+	req := with(sample(kmsg.Produce, 7, "orders"), func(r *kmsg.ProduceRequest) { r.Acks = 0 })
+	if _, err := f.as(t, "admin").try(req); err == nil || !strings.Contains(err.Error(), "EOF") {
+		t.Errorf("got %v", err)
+	}
+	if missed := f.Missed(); len(missed) > 0 {
+		t.Errorf("no hit: %q", missed)
+	}
 }
 
 func TestFaultsInFetchSession(t *testing.T) {

@@ -6,7 +6,7 @@
 // Package brokerport asks the Set what to do with each request of a client, and [Fail] builds the
 // error response. Fetch is failed by its handler instead, because a fetch session has partitions
 // that the request does not name. A fault with Applied first brings about the state that its error
-// reports; applied.go lists those states.
+// reports; applied.go lists those states, and says for which it is the default.
 //
 // A request consists of [Part]s, such as partitions, which fail one by one. aim.go says which requests
 // and parts a fault selects, hits.go counts what it has acted on, and warnings.go reports one that hit nothing.

@@ -168,6 +168,7 @@ func startRound(t *testing.T, rng *rand.Rand, sum *tally) *round {
 		options = append(options, zktest.Topic(name, int(r.partitions[name]), 1))
 	}
 	r.c = zktest.StartCluster(t, options...)
+	r.c.MissedFaults() // allows a round whose random faults hit nothing
 	for _, topic := range newClient(r.t, r.c).ask(0, &kmsg.MetadataRequest{Version: 12}).(*kmsg.MetadataResponse).Topics {
 		r.topicIDs[*topic.Topic], r.topicNames[topic.TopicID] = topic.TopicID, *topic.Topic
 	}

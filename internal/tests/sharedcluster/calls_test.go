@@ -39,7 +39,9 @@ type site struct {
 func start(t *testing.T, options ...zktest.Option) site {
 	first := []zktest.Option{zktest.Fixture(), zktest.ConsumerProtocol(), zktest.Topic("orders", 2, 3),
 		zktest.TopicWith("audit", 1, 2, map[string]string{"retention.ms": "86400000"})}
-	return site{zktest.StartCluster(t, append(first, options...)...), t}
+	c := zktest.StartCluster(t, append(first, options...)...)
+	c.MissedFaults() // allows a seed whose random faults hit nothing
+	return site{c, t}
 }
 
 // client returns one with all rights.
