@@ -21,7 +21,7 @@
 //	c := zktest.StartCluster(t, zktest.Fixture(), zktest.Topic("orders", 3, 2))
 //	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
 //
-// [Fixture] selects the defaults, checks and limits that suit a test. [Set] and [TopicWith] give brokers
+// [Fixture] selects the defaults and time limits that suit a test. [Set] and [TopicWith] give brokers
 // and topics settings. [ConsumerProtocol] turns on Kafka 4's group protocol (KIP-848).
 //
 // Kill, Crash, Stop, Bounce, Pause, Slow, Cut, CutZooKeeper, FailLogDir and Skew inject faults into a broker.
@@ -37,8 +37,12 @@
 // Faults outlast a change of controller and the expiry of a session. Restart and Bounce end
 // all faults of their broker except Skew.
 //
-// A fault is in effect when its method returns, but the cluster reacts asynchronously. Wait
-// for the result with [Cluster.AwaitLeader] or [Cluster.Await].
+// A call fails if it names a broker, topic or partition that does not exist, or has a field that does not
+// apply. But a wait for a leader or an ISR waits for its topic, and one for a commit for its partition.
+//
+// A fault's method returns when the cluster has reacted. If it ends another fault, followers get up to 5 s
+// to catch up. Wait for later results, such as those of a Crash, with [Cluster.AwaitLeader] or [Cluster.Await].
+// Without [Fixture], only its context limits a call.
 //
 // FailRequests, DelayRequests, LoseAnswers and KillAt act on clients' requests. A test fails if none of
 // these faults hits anything; see [StartCluster].
