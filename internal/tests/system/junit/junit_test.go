@@ -113,7 +113,7 @@ func testSuite(t *testing.T, classpath string) {
 		"-Dcalls.table="+filepath.Join(testenv.Root(), "internal/node/fixture/testdata/calls.txt"),
 		"org.junit.platform.console.ConsoleLauncher", "execute", "--fail-if-no-tests", "--disable-ansi-colors", "--disable-banner",
 		"-c", tests+"ClusterTest", "-c", tests+"AimTest", "-c", tests+"ExtensionTest", "-c", tests+"CallsTest", "-c", tests+"MocksTest",
-		"-c", tests+"MissTest",
+		"-c", tests+"MissTest", "-c", tests+"ReassignmentTest",
 		"--config=junit.jupiter.execution.timeout.default="+fmt.Sprint(testenv.Patience.Seconds())).CombinedOutput()
 	t.Logf("%s", out)
 	must(t, err)
