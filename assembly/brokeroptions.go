@@ -44,7 +44,8 @@ type BrokerOptions struct {
 	// Settings holds the keys of server.properties for topics, logs, groups, transactions and quotas.
 	// With fewer than three brokers in BrokersOptions, the internal topics default to one replica on each.
 	Settings map[string]string
-	// LogDirs is log.dirs. Without any, the records are in memory.
+	// LogDirs is log.dirs. Without any, the records are in memory. If a directory can be lost between
+	// runs, set ControllerOptions.GuardLostDisks: an empty replica that is elected makes the others delete their records.
 	LogDirs []string
 	// WithoutRecords makes the broker serve no producers and consumers. It still takes part in ISRs.
 	WithoutRecords bool
@@ -67,9 +68,6 @@ func (o *BrokerOptions) AddListener(name, host string, port int) {
 	o.Endpoints = append(o.Endpoints, endpoint)
 	o.Bind = append(o.Bind, nodenet.Address(endpoint))
 }
-
-// KeepRecords clears WithoutRecords. A broker keeps records by default.
-func (o *BrokerOptions) KeepRecords() { o.WithoutRecords = false }
 
 func (o BrokerOptions) nodeOptions(brokers int) brokernode.BrokerOptions {
 	p := brokernode.LocalBroker(o.ID, "", 0, o.Version)

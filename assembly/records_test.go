@@ -34,11 +34,7 @@ func TestWhichBrokersTakeRecords(t *testing.T) {
 	}{
 		"by default":     {change: func(*assembly.BrokerOptions, string) {}, takes: true},
 		"WithoutRecords": {change: func(o *assembly.BrokerOptions, _ string) { o.WithoutRecords = true }},
-		"KeepRecords": {takes: true, change: func(o *assembly.BrokerOptions, _ string) {
-			o.WithoutRecords = true
-			o.KeepRecords()
-		}},
-		"LogDirs": {change: func(o *assembly.BrokerOptions, dir string) { o.LogDirs = []string{dir} }, takes: true, onDisk: true},
+		"LogDirs":        {change: func(o *assembly.BrokerOptions, dir string) { o.LogDirs = []string{dir} }, takes: true, onDisk: true},
 	} {
 		runInMemory(t, name, func(r *rig) {
 			r.startController(assembly.ControllerOptions{Rules: assembly.Defaults(1000, kafka.V3_9IV0), Listeners: advertised})
