@@ -305,17 +305,18 @@ func (l *Log) runAt(i int) []*segment {
 	return l.segments[i:n]
 }
 
-// chunkFor returns the capacity of a new chunk for an append of n bytes. It doubles from chunk to
-// chunk up to limit; for a large n it is a multiple of n.
+// chunkFor returns the capacity of a new chunk for an append of n bytes. A log's first chunk just fits,
+// and later ones double up to limit. For a large n it is a multiple of n, so that little stays unused.
 func chunkFor(before *segment, n, limit int) int {
-	if n > limit/8 {
-		return n * max(1, limit/n)
-	}
 	size := firstChunk
 	if before != nil {
 		size = max(size, 2*len(before.mem))
 	}
-	return max(n, min(size, limit))
+	size = min(size, limit)
+	if n > limit/8 {
+		size -= size % n
+	}
+	return max(n, size)
 }
 
 // AssignEpoch records the start offset of a leader epoch, as a new leader does

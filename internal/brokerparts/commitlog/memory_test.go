@@ -19,6 +19,27 @@ func reckoned(logs ...*Log) (held int64) {
 	return held
 }
 
+// Many logs of a few batches each must not fill the memory with unused room.
+func TestChunksGrowWithTheLog(t *testing.T) {
+	for _, size := range []int{200, 3_600, 32_000, 36_000, 100_000, 500_000} {
+		m := NewMemory(1<<30, nil)
+		l := New(Options{Memory: m})
+		for i := range 40 {
+			if _, err := l.Append(Encode(Record{Value: make([]byte, size)}), 1, at); err != nil {
+				t.Fatal(err)
+			}
+			firstFits := i > 0 || m.Held() == l.Size()
+			if !firstFits || m.Held() > 2*l.Size() {
+				t.Errorf("%d records of %d bytes hold %d bytes", i+1, size, m.Held())
+				break
+			}
+		}
+		if last := l.segments[len(l.segments)-1]; l.Size() > 2*chunkSize && cap(last.mem) < chunkSize/2 {
+			t.Errorf("with records of %d bytes, the chunks stay at %d bytes", size, cap(last.mem))
+		}
+	}
+}
+
 // The account is right whatever happens to the logs.
 func TestMemoryCounts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -12,7 +12,7 @@ import (
 const (
 	// chunkSize is the usual maximum size of an in-memory chunk.
 	chunkSize = 256 << 10
-	// firstChunk is the size of a log's first chunk, small so that many logs stay cheap.
+	// firstChunk is the least size of a log's first chunk, small so that many logs stay cheap.
 	firstChunk = 128
 	// indexInterval is how many bytes lie between two marks (Kafka's log.index.interval.bytes).
 	indexInterval = 4096
