@@ -2,6 +2,7 @@ package brokers_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/internal/brokerparts/commitlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
+	"github.com/zkcontroller/zkcontroller/zkserver"
 )
 
 // fill appends batches of 16 KiB to t-0 at acks=1.
@@ -86,6 +89,44 @@ func (c *cluster) offer(batch []byte) brokers.ProduceResult {
 	return <-result
 }
 
+// Compaction frees nothing here, since every record has another key.
+func TestTheRemedyForAFullCompactedTopicWorks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := brokers.DefaultTopicConfig().With(map[string]string{"cleanup.policy": "compact"})
+		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 3 << 20, Topic: config}, nil)
+		send := func(key int) brokers.ProduceResult {
+			defer synctest.Wait()
+			return c.offer(commitlog.Encode(commitlog.Record{Timestamp: time.Now().UnixMilli(), Key: fmt.Append(nil, key), Value: make([]byte, 16<<10)}))
+		}
+		var last brokers.ProduceResult
+		for key := 0; key < 100 && last.Error != kafka.PolicyViolation; key++ {
+			last = send(key)
+		}
+		advised := regexp.MustCompile(`retention\.bytes.*cleanup\.policy=([a-z,]+)`).FindStringSubmatch(last.Reason)
+		if advised == nil {
+			t.Fatalf("the producer is told %+v", last)
+		}
+
+		remedy := zkpaths.EncodeConfig(map[string]string{"retention.bytes": "100000", "cleanup.policy": advised[1]})
+		c.mu.Lock()
+		err := c.zk.Seed(zkserver.Saved{Path: zkpaths.TopicConfigPath("t"), Data: remedy})
+		c.mu.Unlock()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range c.host.Nodes() {
+			n.Post(brokers.TopicConfigsChanged{Topics: []string{"t"}})
+		}
+		synctest.Wait()
+		for key := 100; key < 400; key++ {
+			if r := send(key); r.Error != kafka.NoError {
+				t.Fatalf("after the remedy, key %d gets %+v", key, r)
+			}
+		}
+		c.end(t)
+	})
+}
+
 func TestFullMemoryAnswersADuplicate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: 1 << 20}, nil)
@@ -140,7 +181,7 @@ func TestSmallTopicsWorkWhileMemoryIsFull(t *testing.T) {
 	})
 }
 
-func TestManySmallTopicsStopAtTwiceTheMemoryLimit(t *testing.T) {
+func TestManySmallTopicsStopAQuarterAboveTheMemoryLimit(t *testing.T) {
 	const limit, size = 256 << 10, 16 << 10
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, kafka.V3_9IV0, &brokers.LogOptions{MemoryBytes: limit}, nil)
@@ -151,7 +192,7 @@ func TestManySmallTopicsStopAtTwiceTheMemoryLimit(t *testing.T) {
 				taken += size
 			}
 		}
-		if taken <= limit+size || taken > 2*limit {
+		if taken <= limit+size || taken > limit+limit/4 {
 			t.Errorf("the topics took %d bytes under a limit of %d", taken, limit)
 		}
 		c.end(t)
