@@ -138,3 +138,21 @@ func TestFaultHitsCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestTimelineSaysWhichMissesFailATest(t *testing.T) {
+	f := fixtureClient{t, startFixtureProcess(t, "--brokers 1").Admin}
+	const plain = `{"op":"fail-request","api":"Produce","error":"REQUEST_TIMED_OUT"}`
+	if _, text := f.send("faults", plain); !strings.Contains(text, "after the records are appended") || strings.Contains(text, `"warning"`) {
+		t.Errorf("the answer is %s", text)
+	}
+	f.send("faults", `{"op":"lose-answer","api":"Produce","broker":1}`)
+	wantFailures := func(n int) {
+		t.Helper()
+		if _, text := f.send("timeline", ""); strings.Count(text, `"failure":"a fault hit nothing: all brokers`) != n || strings.Count(text, `"failure"`) != n {
+			t.Errorf("want %d failures: %s", n, text)
+		}
+	}
+	wantFailures(1)
+	f.send("hits/Produce", "")
+	wantFailures(0)
+}

@@ -140,4 +140,7 @@ func TestCheckBetweenBatchesReadsNoSettingsOfHealthyTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.want("reassign execute --wait "+dir, 0, `^many-001-0 +complete`)
+	if hits, err := c.Hits("DescribeConfigs"); hits != 0 || err != nil {
+		t.Errorf("%d requests for the healthy topic's settings, error %v", hits, err)
+	}
 }
