@@ -111,6 +111,10 @@ func TestLeadersThatLoseRecords(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/leaders.py")), 0, `(?s)`+warning+`.*= 4 passed, 1 warning in `)
 }
 
+func TestHeldReassignments(t *testing.T) {
+	expect(t, pytest(t, read(t, "testdata/holding.py")), 0, allPassed)
+}
+
 func TestWaitUntilReading(t *testing.T) {
 	expect(t, pytest(t, read(t, "testdata/reading.py")), 0, allPassed)
 }
@@ -145,22 +149,6 @@ func TestFailureShowsTheTimeline(t *testing.T) {
 			}
 		}
 	}
-}
-
-// The function pytest gives -W error, which must not fail these tests.
-func TestMissedFaultsWarn(t *testing.T) {
-	source := read(t, "testdata/missing.py")
-	for _, args := range [][]string{nil, {"-n", "1"}} {
-		out := expect(t, pytest(t, source, args...), 0, `= 5 passed, 4 warnings in `)
-		for test, fault := range map[string]string{"own": "own", "healed": "healed", "closed": "closed", "last": "of-module"} {
-			want := `::test_` + test + `\n.*test_it.py:\d+: UserWarning: zkcontroller: a fault hit nothing: all brokers \(` + fault + `\)`
-			if !regexp.MustCompile(want).MatchString(out) {
-				t.Errorf("with %q, the output does not match %q:\n%s", args, want, out)
-			}
-		}
-	}
-	ignoring := source + "\n\npytestmark = pytest.mark.filterwarnings('ignore:zkcontroller. a fault hit nothing')\n"
-	expect(t, pytest(t, ignoring), 0, `= 5 passed in `)
 }
 
 func TestKilledRunnerLeavesNothing(t *testing.T) {

@@ -83,10 +83,7 @@ def call(k: Cluster, name: str, a: list[str]) -> object:
         "wait-reassignment": lambda: k.wait_for_reassignment(a[0], int(a[1]), timeout=limit),
         "produce": lambda: produce(k, *a),
         "records": lambda: " ".join(map(describe, k.records(a[0]))),
-        "lost": lambda: " ".join(
-            f"{x.topic}-{x.partition}:{x.first_offset}-{x.last_offset}"
-            for x in (k.lost_records(strict=True) if a else k.lost_records())
-        ),
+        "lost": lambda: " ".join(f"{x.topic}-{x.partition}:{x.first_offset}-{x.last_offset}" for x in k.lost_records()),
         "change-address": lambda: k.change_address(int(a[0])),
     }
     return calls[name]()

@@ -32,7 +32,7 @@ def stored(kafka: Cluster) -> list[bytes | None]:
 
 
 def lost(kafka: Cluster) -> list[tuple[int, int]]:
-    return [(loss.first_offset, loss.last_offset) for loss in kafka.lost_records(strict=True)]
+    return [(loss.first_offset, loss.last_offset) for loss in kafka.lost_records()]
 
 
 @pytest.mark.parametrize(

@@ -120,19 +120,26 @@ def test_fail(kafka):
     assert produce(kafka, no_retries) is None
 
 
-def test_applied_fault(kafka):
+@pytest.mark.parametrize(
+    ("options", "stored"), [({}, 1), ({"applied": True}, 1), ({"applied": False}, 0), ({"overtake": True}, 0)]
+)
+def test_applied_fault(kafka, options, stored):
+    kafka.fail("Produce", "REQUEST_TIMED_OUT", **options)
+    assert produce(kafka, {"retries": 0}) == KafkaError.REQUEST_TIMED_OUT
+    assert len(kafka.records("orders")) == stored
+
+
+def test_eviction_without_applied_warns(kafka):
     with pytest.warns(UserWarning, match="set applied"):
-        kafka.fail("Produce", "REQUEST_TIMED_OUT")
-    kafka.fail("Produce", "REQUEST_TIMED_OUT", applied=False)
-    kafka.fail("Produce", "REQUEST_TIMED_OUT", applied=True)
-    assert [produce(kafka, {"retries": 0}) for _ in range(3)] == [KafkaError.REQUEST_TIMED_OUT] * 3
-    assert records(kafka) == 1
+        kafka.fail("OffsetCommit", "UNKNOWN_MEMBER_ID")
+    assert kafka.hits("OffsetCommit") == 0
 
 
 def test_delay(kafka):
     kafka.delay("Produce", 30, times=None)
     assert produce(kafka, {"message.timeout.ms": 1000}) in (KafkaError._MSG_TIMED_OUT, KafkaError._TIMED_OUT)
     assert any("30s" in e.message for e in kafka.timeline())
+    kafka.missed_faults()  # allows a miss: on a slow machine, the record can expire before it is sent
 
 
 @pytest.mark.parametrize(("idempotent", "written"), [(True, 1), (False, 2)])
@@ -244,6 +251,7 @@ def test_freeze_and_heal(kafka):
     kafka.kill(leader)
     kafka.heal()
     assert kafka.faults() == []
+    assert kafka.hits("EndTxn") == 0
 
 
 def test_group(kafka):
@@ -290,8 +298,6 @@ def test_lost_records_fails_without_a_leader(kafka):
     kafka.kill(kafka.leader("orders", 0))
     with pytest.raises(ClusterError, match="cannot be ruled out: orders-0 can get no leader"):
         kafka.lost_records()
-    with pytest.raises(ValueError, match="remove strict=False"):
-        kafka.lost_records(strict=False)
 
 
 @pytest.mark.kafka("orders:1:1")
