@@ -59,7 +59,7 @@ func TestClusterErrors(t *testing.T) {
 		for want, r := range map[string]zktest.FaultRequest{
 			"broker 9":         {Broker: 9, Op: "status"},
 			"unknown op":       {Broker: 1, Op: "explode"},
-			"the broker is up": {Broker: 1, Op: "restart"},
+			"the broker is up": {Broker: 1, Op: "start"},
 		} {
 			if _, err := c.Fault(ctx, r); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("got %v, want %q", err, want)
@@ -73,7 +73,7 @@ func TestClusterErrors(t *testing.T) {
 		short, cancel := context.WithTimeout(ctx, 10*time.Millisecond)
 		defer cancel()
 		_, excepted := c.AwaitLeader(short, "t", 0, 1, 2, 3)
-		_, missing := c.AwaitLeader(short, "t", 9)
+		_, missing := c.AwaitLeader(short, "missing", 0)
 		for _, err := range []error{excepted, missing, c.Await(short, func() bool { return false })} {
 			if !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("a wait in vain ends with %v", err)

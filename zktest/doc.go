@@ -42,7 +42,7 @@
 //
 // A fault's method returns when the cluster has reacted. If it ends another fault, followers get up to 5 s
 // to catch up. Wait for later results, such as those of a Crash, with [Cluster.AwaitLeader] or [Cluster.Await].
-// Without [Fixture], only its context limits a call.
+// Without [Fixture], most calls have no limit but that of their context.
 //
 // FailRequests, DelayRequests, LoseAnswers and KillAt act on clients' requests. A test fails if none of
 // these faults hits anything; see [StartCluster].

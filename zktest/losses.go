@@ -33,7 +33,7 @@ type Loss struct {
 // An empty list is a proof: the call fails if it cannot check every acknowledged record, as when a partition can get
 // no leader. See docs/libraries.md.
 func (c *Cluster) LostRecords(ctx context.Context) ([]Loss, error) {
-	list, err := c.checked(ctx).LostRecords(ctx)
+	list, err := c.limited(ctx).LostRecords(ctx)
 	return slicesx.Map(list.Losses, func(l acked.Loss) Loss {
 		return Loss{Topic: l.Topic, Partition: l.Partition, FirstOffset: l.FirstOffset, LastOffset: l.LastOffset, Records: l.Records,
 			Acks: l.Acks, ClientID: l.ClientID, Leader: l.Election.Leader, LeaderEpoch: l.Election.LeaderEpoch, Merged: l.Merged}

@@ -25,12 +25,12 @@ func wantTimeline(t *testing.T, c *zktest.Cluster, pattern string) {
 func TestTimelineHasAFaultBeforeItsEffects(t *testing.T) {
 	inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		check(t, c.Kill(ctx, 1))
-		if c.Kill(ctx, 1) == nil || c.Kill(ctx, 7) == nil || c.Restart(ctx, 2) == nil {
+		if c.Kill(ctx, 1) == nil || c.Kill(ctx, 7) == nil || c.Start(ctx, 2) == nil {
 			t.Fatal("a fault was not refused")
 		}
 		c.ExpireBroker(3)
 		wantTimeline(t, c, `^\S+  broker 1 killed\n\S+  controller \d took over\n.*leader 1 -> .*broker 3 lost its ZooKeeper session`)
-		if got := strings.Join(c.Timeline(), "\n"); strings.Count(got, "kill") != 1 || strings.Contains(got, "broker 2 restart") {
+		if got := strings.Join(c.Timeline(), "\n"); strings.Count(got, "kill") != 1 || strings.Contains(got, "broker 2 start") {
 			t.Errorf("refused faults are listed:\n%s", got)
 		}
 	}, zktest.Topic("t", 3, 3))
