@@ -34,6 +34,11 @@ func TestChunksGrowWithTheLog(t *testing.T) {
 				break
 			}
 		}
+		for _, s := range l.segments[:len(l.segments)-1] {
+			if unused := cap(s.mem) - len(s.mem); unused > chunkSize/8 {
+				t.Errorf("with records of %d bytes, a finished chunk has %d bytes unused", size, unused)
+			}
+		}
 		if last := l.segments[len(l.segments)-1]; l.Size() > 2*chunkSize && cap(last.mem) < chunkSize/2 {
 			t.Errorf("with records of %d bytes, the chunks stay at %d bytes", size, cap(last.mem))
 		}
