@@ -192,7 +192,8 @@ func (f *fault) mayMissByChance() bool {
 func (f *fault) failure() string {
 	text := f.warning()
 	if len(f.seen.keys) > 0 {
-		apis := slicesx.SortedSet(slicesx.Map(f.seen.keys, APIName))
+		apis := slicesx.Map(f.seen.keys, APIName)
+		slices.Sort(apis)
 		text += ". The requests that came were " + humanize.Series(apis)
 	}
 	return text + ". If you expect no hit, ask for the fault's hits in the test"

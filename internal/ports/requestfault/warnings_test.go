@@ -97,6 +97,8 @@ func TestFailureNamesEveryKindOfRequestOfItsTime(t *testing.T) {
 		s.See("app", key.Request())
 	}
 	mustApply(t, &s, Request{Op: OpLose, API: "OffsetCommit"})
+	mustApply(t, &s, Request{Op: OpLose, API: "Fetch"}) // hits, and stays in force
+	s.Take(Arrival{Request: kmsg.NewPtrFetchRequest()})
 	s.See("app", kmsg.NewPtrFetchRequest())
 	s.See("app", kmsg.NewPtrTxnOffsetCommitRequest())
 	mustApply(t, &s, Request{Op: OpLose, API: "OffsetCommit"})
