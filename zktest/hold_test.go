@@ -223,17 +223,35 @@ func TestHoldEndsWithItsPlan(t *testing.T) {
 	})
 }
 
-func TestDeleteTopicEndsHold(t *testing.T) {
+func TestDeletionEndsHold(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{"2.3", "3.9"} {
+		t.Run(release, func(t *testing.T) {
+			withHolds(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
+				for _, topic := range []string{"one", "two", "kept"} {
+					check(t, c.ReassignAndHold(ctx, topic, 0, 4, 1))
+				}
+				check(t, c.DeleteTopic(ctx, "one"))
+				_, err := kadm.NewClient(admin(t, c)).DeleteTopic(ctx, "two")
+				check(t, err)
+				for _, topic := range []string{"one", "two"} {
+					check(t, c.CreateTopic(ctx, topic, 1, 5))
+					check(t, admin(t, c).ProduceSync(ctx, &kgo.Record{Topic: topic}).FirstErr())
+					wantHeld(t, c, "kept", 0, 4)
+					check(t, c.AwaitISR(ctx, topic, 0, 1, 2, 3, 4, 5))
+				}
+			}, zktest.Release(release), zktest.Topic("two", 1, 1), zktest.Topic("kept", 1, 1))
+		})
+	}
+}
+
+func TestRefusedDeletionKeepsHold(t *testing.T) {
 	t.Parallel()
 	withHolds(t, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 		check(t, c.ReassignAndHold(ctx, "one", 0, 4, 1))
-		check(t, c.ReassignAndHold(ctx, "two", 0, 4, 1))
-		check(t, c.DeleteTopic(ctx, "one"))
-		check(t, c.CreateTopic(ctx, "one", 1, 5))
-		check(t, produceOne(ctx, admin(t, c)))
-		wantHeld(t, c, "two", 0, 4)
-		check(t, c.AwaitISR(ctx, "one", 0, 1, 2, 3, 4, 5))
-	}, zktest.Topic("two", 1, 1))
+		wantError(t, c.DeleteTopic(ctx, "one"), "TOPIC_DELETION_DISABLED")
+		wantHeld(t, c, "one", 0, 4)
+	}, zktest.Set("delete.topic.enable", "false"))
 }
 
 func TestHealEndsHold(t *testing.T) {

@@ -37,7 +37,7 @@ func TestPlainClusterWaitsBeyondItsLagTime(t *testing.T) {
 		leader := c.Leader("one", 0)
 		check(t, c.Pause(ctx, 3-leader))
 		time.Sleep(time.Second) // so that no check of the ISR comes exactly at a fixture's limit
-		written := make(chan error)
+		written := make(chan error, 1)
 		go func() { written <- produceOne(t.Context(), admin(t, c)) }()
 		check(t, c.AwaitISR(t.Context(), "one", 0, leader))
 		check(t, <-written)

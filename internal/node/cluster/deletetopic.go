@@ -30,7 +30,6 @@ func (c *Cluster) DeleteTopic(ctx context.Context, name string) error {
 		}
 	}
 	c.NoteFault("topic " + name + " is being deleted")
-	c.endHolds(func(h *hold) bool { return h.tp.Topic == name }) // a deletion waits for the topic's reassignments
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.Version, req.TopicNames, req.TimeoutMillis = 5, []string{name}, int32(createTimeout.Milliseconds())
 	err = c.toController().ask(ctx, req, func(answer kmsg.Response) error {
@@ -42,5 +41,6 @@ func (c *Cluster) DeleteTopic(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("delete topic %s: %w", name, err)
 	}
+	c.endHolds(func(h *hold) bool { return h.tp.Topic == name })
 	return c.AwaitMetadata(ctx)
 }
