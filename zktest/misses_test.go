@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zktest"
@@ -67,6 +68,28 @@ func TestProducerThatDuplicatesCannotPass(t *testing.T) {
 				}
 				wantEnd(t, inner, tc.failure, 0)
 			})
+		})
+	}
+}
+
+// A service creates its topic at every start, although it exists.
+func TestFaultOnARequestThatFailsByItself(t *testing.T) {
+	for injected, failure := range map[string]string{
+		"TOPIC_ALREADY_EXISTS": "", // the client gets the error
+		"REQUEST_TIMED_OUT":    "to send the error anyway, set applied to false",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			inner := newLoggingTest(t)
+			c := zktest.StartCluster(inner, zktest.Fixture(), zktest.InMemory(), zktest.Topic("one", 1, 3))
+			check(t, c.FailRequests(zktest.Requests{API: "CreateTopics"}, injected))
+			req := kmsg.NewPtrCreateTopicsRequest()
+			req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "one", NumPartitions: 1, ReplicationFactor: 1}}
+			resp, err := req.RequestWith(t.Context(), c.Client(inner, ""))
+			check(t, err)
+			if got := kafka.ErrorCode(resp.Topics[0].ErrorCode); got != kafka.TopicAlreadyExists {
+				t.Errorf("with %s, the answer is %s", injected, got)
+			}
+			wantEnd(t, inner, failure, 0)
 		})
 	}
 }
@@ -189,6 +212,18 @@ func TestParallelTestsDoNotBlameEachOther(t *testing.T) {
 	for i, failure := range []string{"", "EndTxn", "", ""} {
 		wantEnd(t, tests[i], failure, 0)
 	}
+
+	// One test's question about its hits excuses no other.
+	set := make(chan struct{})
+	tests = together(t, c, func() { miss(); close(set) }, func() {
+		<-set
+		lose("TxnOffsetCommit")
+		if hits, err := c.Hits("TxnOffsetCommit"); hits != 0 || err != nil {
+			t.Errorf("%d hits, error %v", hits, err)
+		}
+	})
+	wantEnd(t, tests[0], "EndTxn", 0)
+	wantEnd(t, tests[1], "", 0)
 
 	// Nobody can tell whose fault has hit, so it may be that of the test with the miss.
 	tests = together(t, c, miss, func() {

@@ -16,7 +16,7 @@ func (c *Cluster) Reassign(ctx context.Context, topic string, partition int32, r
 // ReassignAndHold is like [Cluster.Reassign], but the partition's new replicas fetch nothing, so the reassignment
 // cannot end. It fails if replicas has no new one. Other partitions are not affected.
 //
-// [Cluster.AwaitReassignment], [Cluster.Heal] and [Cluster.Reset] end the hold, and so does deleting the topic or
+// [Cluster.AwaitReassignment], [Cluster.Heal], [Cluster.Reset] and [Cluster.DeleteTopic] end the hold, and so does
 // replacing the plan. It outlasts restarts and [Cluster.Resume], and is not among the [Cluster.Faults].
 func (c *Cluster) ReassignAndHold(ctx context.Context, topic string, partition int32, replicas ...kafka.BrokerID) error {
 	return named(c.limited(ctx).Reassign(ctx, kafka.TopicPartition{Topic: topic, Partition: partition}, replicas, true))

@@ -153,6 +153,6 @@ func TestTimelineSaysWhichMissesFailATest(t *testing.T) {
 		}
 	}
 	wantFailures(1)
-	f.send("hits/Produce", "")
-	wantFailures(0)
+	f.send("hits/Produce", "") // of the second fault, which may be another test's
+	wantFailures(1)
 }

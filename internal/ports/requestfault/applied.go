@@ -160,7 +160,7 @@ func (a Applied) fault() *fault { return a.rules[len(a.rules)-1].fault }
 func (a Applied) decides(p Part) bool { return a.rules.indexOf(p) == len(a.rules)-1 }
 
 // FailAfterwards lets r be served, and then puts the error of a on the rows that have succeeded. If
-// none has, the fault is refunded. A Produce with acks=0 has no rows to tell by, so it always counts.
+// no row then has that error, the fault is refunded. A Produce with acks=0 has no rows to tell by, so it always counts.
 func (s *Set) FailAfterwards(r *wire.Request, a Applied, name Namer) {
 	if expectsNoAnswer(r.Kafka) {
 		r.Amend(nil) // closes the connection
@@ -170,7 +170,9 @@ func (s *Set) FailAfterwards(r *wire.Request, a Applied, name Namer) {
 	r.Amend(func(resp kmsg.Response) {
 		failed := false
 		fail := func(row reflect.Value, p Part) {
-			if code := row.FieldByName("ErrorCode"); code.IsZero() && a.decides(p) {
+			code := row.FieldByName("ErrorCode")
+			hasOtherError := !code.IsZero() && code.Int() != int64(a.code)
+			if !hasOtherError && a.decides(p) {
 				code.SetInt(int64(a.code))
 				failed = true
 			}
@@ -213,6 +215,7 @@ func (s *Set) Refund(a Applied) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := a.fault()
+	f.refunded = true
 	at := slices.IndexFunc(s.faults, func(other *fault) bool { return other.id >= f.id })
 	if at < 0 {
 		at = len(s.faults)

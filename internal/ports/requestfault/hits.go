@@ -138,7 +138,6 @@ func (s *Set) AwaitHits(ctx context.Context, name string, n int) (Tally, error) 
 		return Tally{}, err
 	}
 	f.counted = f.counted || n == 0
-	s.asked = s.Mark()
 	if times := f.original.Times; times != nil && n > *times {
 		return f.tally(), OutOfReachError{fmt.Errorf("the fault ends after %s, so it cannot have %d: %s", humanize.Counted(*times, "hit"), n, f.tally().Fault)}
 	}

@@ -121,6 +121,7 @@ type fault struct {
 	hits     int
 	cleared  bool
 	counted  bool // a test has asked for its hits
+	refunded bool // it has matched a request for which its effect was impossible
 	seen     seen
 }
 

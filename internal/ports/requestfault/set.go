@@ -34,7 +34,6 @@ type Set struct {
 	brokers map[kafka.BrokerID]Broker
 	history []*fault      // also those that have ended, oldest first
 	watched []*fault      // for Warnings, oldest first
-	asked   Mark          // the newest fault when a test last asked for hits
 	changed chan struct{} // closed at the next hit, clearing or death; nil if nobody waits
 }
 

@@ -141,7 +141,7 @@ type Warning struct {
 	ID      Mark   `json:"id"` // of the fault
 	Message string `json:"message"`
 	// Failure is the text with which a test fails if none of its other faults has hit anything either.
-	// It is empty if the miss may be chance, or if a test has asked for hits since the fault was set.
+	// It is empty if the miss may be chance.
 	Failure string `json:"failure,omitempty"`
 }
 
@@ -156,7 +156,7 @@ func (s *Set) Warnings() []Warning {
 			continue
 		}
 		w := Warning{ID: f.id, Message: f.warning()}
-		if f.id > s.asked && !f.mayMissByChance() {
+		if !f.mayMissByChance() {
 			w.Failure = f.failure()
 		}
 		all = append(all, w)
@@ -203,6 +203,10 @@ func (f *fault) warning() string {
 	if IsBrokers(f.ClientID) {
 		return fmt.Sprintf("a fault hit nothing: %s. That client id has the form of a broker's, and no fault hits brokers' requests; "+
 			"give the client another client.id", f.tally().Fault)
+	}
+	if f.refunded {
+		return fmt.Sprintf("a fault hit nothing: %s. That effect was impossible for the requests that matched, so they got their true answers; "+
+			"to send the error anyway, set applied to false", f.tally().Fault)
 	}
 	senders := []string{f.seen.clients.describe("client"), f.seen.groups.describe("group")}
 	if f.TransactionalID != "" {

@@ -74,21 +74,6 @@ func TestWhichMissesFailATest(t *testing.T) {
 	}
 }
 
-func TestAskingForHitsAllowsTheMissesSoFar(t *testing.T) {
-	var s Set
-	mustApply(t, &s, Request{Op: OpLose, API: "Produce"})
-	mustApply(t, &s, Request{Op: OpLose, API: "EndTxn", ClientID: "misspelled"})
-	if _, err := s.AwaitHits(t.Context(), "EndTxn", 0); err != nil {
-		t.Fatal(err)
-	}
-	mustApply(t, &s, Request{Op: OpLose, API: "Fetch"}) // by the next test
-	for i, fails := range []bool{false, false, true} {
-		if w := s.Warnings()[i]; (w.Failure != "") != fails {
-			t.Errorf("%+v", w)
-		}
-	}
-}
-
 func TestFailureNamesEveryKindOfRequestOfItsTime(t *testing.T) {
 	var s Set
 	mustApply(t, &s, Request{Op: OpLose, API: "OffsetCommit"})
