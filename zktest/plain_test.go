@@ -63,12 +63,16 @@ func TestCallsDoNotWaitForAClusterThatCannotSettle(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, time.Minute, func(ctx context.Context, t *testing.T, c *zktest.Cluster) {
 				hinder(t, c)
-				defer c.ZooKeeper.Resume()
 				check(t, c.Pause(ctx, 2))
 				check(t, c.Kill(ctx, 1))
 				_, err := c.AwaitLeader(ctx, "one", 0)
 				check(t, err)
 				check(t, ctx.Err())
+
+				c.ZooKeeper.Resume()
+				if time.Sleep(10 * time.Second); c.Registered(1) {
+					t.Error("broker 1 is still registered")
+				}
 			}, zktest.Topic("one", 1, 3))
 		})
 	}
