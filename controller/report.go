@@ -6,6 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller/internal/diskguard"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/explain"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 )
 
@@ -60,7 +61,7 @@ func (c *Controller) recordResult(ev events.Event, result outcome.Result, err er
 		return
 	}
 	if result == outcome.Held { // a lasting problem has a row only in the first event that it holds up
-		c.problems.Record(Problem{Subject: ev.Name(), Outcome: Waits, Reason: "the controller has yet to hear from a broker",
+		c.problems.Record(problem.Problem{Subject: ev.Name(), Outcome: problem.Waits, Reason: "the controller has yet to hear from a broker",
 			Remedy: "check that the brokers run, and reach ZooKeeper and this controller"})
 		return
 	}

@@ -3,7 +3,9 @@ package controller_test
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/outcome"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/tests/scenario"
 )
 
@@ -27,12 +29,12 @@ func TestEventWithoutAnEffectSaysWhy(t *testing.T) {
 			if _, err := s.Play(c.before); err != nil {
 				t.Fatal(err)
 			}
-			var records []controller.Record
-			s.World().Active().Controller().SetRecorder(func(r controller.Record) { records = append(records, r) })
+			var records []record.Record
+			s.World().Active().Controller().SetRecorder(func(r record.Record) { records = append(records, r) })
 			if _, err := s.Play(c.action); err != nil {
 				t.Fatal(err)
 			}
-			want := controller.Result{Outcome: controller.NothingToDo, Reason: c.reason, Notable: c.notable}
+			want := outcome.Result{Outcome: problem.NothingToDo, Reason: c.reason, Notable: c.notable}
 			if got := records[0].Result; got == nil || *got != want {
 				t.Errorf("the result is %#v, want %#v", got, want)
 			}

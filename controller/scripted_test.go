@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
@@ -93,7 +94,7 @@ type scripted struct {
 	witnesses *scriptedWitnesses
 
 	// Of the last controller.
-	records []controller.Record
+	records []record.Record
 }
 
 func newScripted(t *testing.T) *scripted {
@@ -121,7 +122,7 @@ func (s *scripted) replaceController() *sim.Candidate {
 	c := s.Candidate(id)
 	delete(s.Brokers, id)
 	s.records, s.Notes = nil, nil
-	c.Controller().SetRecorder(func(r controller.Record) { s.records = append(s.records, r) })
+	c.Controller().SetRecorder(func(r record.Record) { s.records = append(s.records, r) })
 	c.Put(events.Startup{})
 	return c
 }
@@ -204,7 +205,7 @@ func (s *scripted) logged(text string) bool {
 }
 
 // transitionsOn returns the recorded transitions of a broker's replicas.
-func (s *scripted) transitionsOn(id kafka.BrokerID) (found []controller.Transition) {
+func (s *scripted) transitionsOn(id kafka.BrokerID) (found []record.Transition) {
 	for _, r := range s.records {
 		for _, transition := range r.Transitions {
 			if strings.HasSuffix(transition.Who, fmt.Sprint("/", id)) {

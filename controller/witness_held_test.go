@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
@@ -267,7 +267,7 @@ func TestFirstBrokerAfterAnOutageWaitsBrieflyForOthersThatStillRun(t *testing.T)
 	s.failTogether()
 	s.witnesses.absentRun = true
 	s.startInTurn(3)
-	if !slices.ContainsFunc(s.records, func(r controller.Record) bool { return r.AbsentBrokersAnswered }) {
+	if !slices.ContainsFunc(s.records, func(r record.Record) bool { return r.AbsentBrokersAnswered }) {
 		t.Error("the event log does not say that the others have answered")
 	}
 	s.wantAt(s.ZK.Now+role.StartupWait, "the election", func() bool {

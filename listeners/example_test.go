@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -33,8 +34,8 @@ func Example() {
 	rules := controller.Options{ID: 1000, Version: kafka.V2_4IV1, DeleteTopics: true}
 	c := controller.New(rules, session, nobody{}, nobody{}, queue, nil)
 	c.Handle(ctx, events.Startup{}) // it is elected, and its reads set the watches
-	var last controller.Record
-	c.SetRecorder(func(r controller.Record) { last = r })
+	var last record.Record
+	c.SetRecorder(func(r record.Record) { last = r })
 
 	for _, z := range []struct{ watched, child, data string }{
 		{"/brokers/ids", "/1", `{"version":1,"host":"broker-1","port":9092}`},

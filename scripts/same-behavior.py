@@ -53,6 +53,7 @@ HOOK = f"""package controller
 import (
 	"time"
 
+	"{MODULE}/internal/controllerparts/record"
 	"{MODULE}/internal/messages/control"
 	"{MODULE}/internal/messages/events"
 	"{MODULE}/{TRANSCRIPT}"
@@ -63,8 +64,8 @@ import (
 type transcribingTap struct{{}}
 
 func (transcribingTap) Time(now time.Time) time.Time        {{ transcript.Line("tap.Time"); return now }}
-func (transcribingTap) Decided(Decision)                    {{}}
-func (transcribingTap) Handled(Record)                      {{}}
+func (transcribingTap) Decided(record.Decision)             {{}}
+func (transcribingTap) Handled(record.Record)               {{}}
 func (transcribingTap) Begin([]events.Event)                {{}}
 func (transcribingTap) Store(s Store) Store                 {{ return s }}
 func (transcribingTap) Rand(_, drawn int) int               {{ return drawn }}
@@ -99,8 +100,8 @@ func transcribeEvents(c *Controller) {{
 	if transcript.Mode == transcript.Tapped {{
 		c.SetTap(transcribingTap{{}})
 	}}
-	c.SetRecorder(func(Record) {{}}) // without a recorder, observers get no details
-	c.AddDecisionObserver(transcript.Observer[Decision, Record]{{AfterEvent: func() {{
+	c.SetRecorder(func(record.Record) {{}}) // without a recorder, observers get no details
+	c.AddDecisionObserver(transcript.Observer[record.Decision, record.Record]{{AfterEvent: func() {{
 		transcript.Line("figures", c.Gauges(), c.Stats())
 	}}}})
 }}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -130,7 +130,7 @@ func (s *Server) brokersJSON(now sight) []brokerJSON {
 func (s *Server) brokerViews(q *request, now sight) (all []brokerView) {
 	ignored := map[string]bool{}
 	for _, u := range s.o.Events.Unresolved(q.at) {
-		if u.Outcome == controller.Ignored {
+		if u.Outcome == problem.Ignored {
 			ignored[u.Subject] = true
 		}
 	}

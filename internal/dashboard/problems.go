@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -31,7 +31,7 @@ func (s *Server) newProblemsView(q *request) problemsView {
 
 // Cautions returns what doctor says before it has a broker of the problem started. The controller's remedy is to
 // start that broker too, and the reader meets it first.
-func (v problemsView) Cautions(p controller.Problem) (all []string) {
+func (v problemsView) Cautions(p problem.Problem) (all []string) {
 	startsOne := func(a report.Action) bool {
 		return a.Kind == report.StartBroker && slices.ContainsFunc(a.Brokers, func(id kafka.BrokerID) bool { return slices.Contains(p.Brokers, id) })
 	}
@@ -52,9 +52,9 @@ func (s *Server) unresolved(q *request, scope timeline.Scope) problemsView {
 	return v
 }
 
-func anyProblem(controller.Problem) bool { return true }
+func anyProblem(problem.Problem) bool { return true }
 
-func (s *Server) unresolvedAmong(q *request, wanted func(controller.Problem) bool) problemsView {
+func (s *Server) unresolvedAmong(q *request, wanted func(problem.Problem) bool) problemsView {
 	const listed = 8
 	all := slices.DeleteFunc(s.o.Events.Unresolved(q.at), func(u timeline.Unresolved) bool { return !wanted(u.Problem) })
 	v := s.newProblemsView(q)
@@ -83,7 +83,7 @@ func (v problemsView) answers(f report.Finding) bool {
 const recentFor = 5 * time.Minute
 
 // refused returns recent problems that ended with their event, newest first.
-func (s *Server) refused(q *request, wanted func(controller.Problem) bool) problemsView {
+func (s *Server) refused(q *request, wanted func(problem.Problem) bool) problemsView {
 	const listed, searched = 3, 2000
 	v, events := s.newProblemsView(q), 0
 	var now time.Time // of an event log, it is that of the event shown
@@ -100,7 +100,7 @@ func (s *Server) refused(q *request, wanted func(controller.Problem) bool) probl
 			break
 		}
 		for _, p := range e.NewProblems() {
-			if p.Key != "" || p.Outcome == controller.Waits || !wanted(p) {
+			if p.Key != "" || p.Outcome == problem.Waits || !wanted(p) {
 				continue
 			}
 			v.Problems = append(v.Problems, timeline.Unresolved{Problem: p, Since: e.Time, RingSeq: k.Seq()})

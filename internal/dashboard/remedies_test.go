@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -47,7 +47,7 @@ func TestUnresolvedCommandNamesItsCluster(t *testing.T) {
 	tree := mirror.New(mirror.Options{ZooKeeper: inMemory(d.z)})
 	t.Cleanup(tree.Close)
 	events := timeline.NewRing()
-	events.Add(timeline.Event{Run: "r", Seq: 1, Epoch: 1, Problems: []controller.Problem{{Subject: zkpaths.Migration, Key: "left over", Outcome: controller.Ignored,
+	events.Add(timeline.Event{Run: "r", Seq: 1, Epoch: 1, Problems: []problem.Problem{{Subject: zkpaths.Migration, Key: "left over", Outcome: problem.Ignored,
 		Reason: "is left over", Remedy: "run zkcontroller zk delete /migration before any KRaft controller starts"}}})
 	site := serve(t, dashboard.Options{Source: dashboard.Live(tree), Events: events, Connect: func() []string { return []string{"--zookeeper", "zk1:2181/a"} }})
 	site.cluster() // unlike a page, this waits for the first reading

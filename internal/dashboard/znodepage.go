@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -107,7 +107,7 @@ func (s *Server) znodePage(q *request) (*page, error) {
 		v.Requests = []string{zkpaths.ReassignPartitions, zkpaths.PreferredElection}
 	}
 	// The controller deletes a request whether it accepts it or not, so the znode alone does not tell.
-	concerns := func(problem controller.Problem) bool { return problem.Path == p || path.Dir(problem.Path) == p }
+	concerns := func(found problem.Problem) bool { return found.Path == p || path.Dir(found.Path) == p }
 	v.Unresolved, v.Refused = s.unresolvedAmong(q, concerns), s.refused(q, concerns)
 	answer.view = v
 	return answer, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -192,7 +193,7 @@ func (w *World) Candidate(id kafka.BrokerID) *Candidate {
 	}
 	c.ctrl = controller.New(opts, c.Store, channels{c}, timers{c}, c.Queue, w.logTo(id))
 	if w.recorder != nil {
-		c.ctrl.SetRecorder(func(r controller.Record) { w.recorder(c.handling, r) })
+		c.ctrl.SetRecorder(func(r record.Record) { w.recorder(c.handling, r) })
 	}
 	w.Candidates[id] = c
 	return c

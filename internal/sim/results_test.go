@@ -4,7 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/listeners"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -15,7 +16,7 @@ func TestEveryWatchEndsWithAnOutcome(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := int64(8); seed <= 13; seed++ { // in the last two, events are held behind one that already waits
 		c := newChaos(t, seed, optionsOf(seed))
-		c.w.recorder = func(ev events.Event, r controller.Record) {
+		c.w.recorder = func(ev events.Event, r record.Record) {
 			if r.Result != nil {
 				seen[r.Event] = true
 			}
@@ -33,12 +34,12 @@ func TestEveryWatchEndsWithAnOutcome(t *testing.T) {
 }
 
 // wrongOutcome returns what is wrong with the way an event has ended, or "".
-func wrongOutcome(ev events.Event, r controller.Record) string {
+func wrongOutcome(ev events.Event, r record.Record) string {
 	_, isRequest := ev.(events.Request) // ElectLeaders has the name of a watch's event
 	watched := !isRequest && slices.ContainsFunc(listeners.Paths, func(row listeners.Path) bool { return row.Event == r.Event })
-	answered := r.Error != "" || slices.ContainsFunc(r.Problems, func(p controller.Problem) bool { return !p.Ended })
-	isResult := func(p controller.Problem) bool {
-		return p.Outcome == controller.Done || p.Outcome == controller.NothingToDo
+	answered := r.Error != "" || slices.ContainsFunc(r.Problems, func(p problem.Problem) bool { return !p.Ended })
+	isResult := func(p problem.Problem) bool {
+		return p.Outcome == problem.Done || p.Outcome == problem.NothingToDo
 	}
 	switch {
 	case slices.ContainsFunc(r.Problems, isResult):
@@ -49,9 +50,9 @@ func wrongOutcome(ev events.Event, r controller.Record) string {
 		return ""
 	case answered || !watched:
 		return "has a result too many"
-	case r.Result.Outcome == controller.Done:
+	case r.Result.Outcome == problem.Done:
 		return ""
-	case r.Result.Outcome != controller.NothingToDo || r.Result.Reason == "":
+	case r.Result.Outcome != problem.NothingToDo || r.Result.Reason == "":
 		return "has an incomplete result"
 	case len(r.Transitions)+len(r.Requests) > 0:
 		return "had something to do after all"

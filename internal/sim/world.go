@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -46,9 +47,9 @@ type World struct {
 
 	unpowered map[kafka.BrokerID]bool // dead brokers that are still registered
 
-	logLevel      logrus.Level                          // of the candidates
-	adjustOptions func(*controller.Options)             // if set, has the last word on a new candidate's options
-	recorder      func(events.Event, controller.Record) // if set, gets the records of candidates that start later
+	logLevel      logrus.Level                      // of the candidates
+	adjustOptions func(*controller.Options)         // if set, has the last word on a new candidate's options
+	recorder      func(events.Event, record.Record) // if set, gets the records of candidates that start later
 }
 
 // Note is one thing that happened in a World.

@@ -11,7 +11,7 @@ import (
 )
 
 // Record lists, in order, what one event read, wrote, decided and sent. The same event with the same ZooKeeper
-// results produces the same record.
+// results produces the same record. docs/formats.md describes its JSON.
 type Record struct {
 	Seq         uint64            `json:"seq"`
 	Time        time.Time         `json:"time"`

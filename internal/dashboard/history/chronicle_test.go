@@ -9,9 +9,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -31,7 +31,7 @@ func incident() *Chronicle {
 	ring := timeline.NewRing()
 	first, alone := timeline.State{Leader: 1, ISR: ids{1, 2}}, timeline.State{Leader: 1, ISR: ids{1}, Version: 1}
 	none, back := timeline.State{Leader: -1, Epoch: 1, ISR: ids{1}, Version: 2}, timeline.State{Leader: 1, Epoch: 2, ISR: ids{1}, Version: 3}
-	watch := &controller.Cause{Notice: "children", Path: zkpaths.BrokerIDs}
+	watch := &cause.Cause{Notice: "children", Path: zkpaths.BrokerIDs}
 	ring.Add(timeline.Event{Seq: 1, Time: at(0), Name: "TopicChange", Changes: change("new", nil, first)})
 	ring.Add(timeline.Event{Seq: 2, Time: at(1), Name: "LeaderAndIsrResponseReceived", Brokers: ids{1}})
 	ring.Add(timeline.Event{Seq: 3, Time: at(10), Name: "AlterPartitionReceived", Changes: change("alter-partition", &first, alone)})

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -141,18 +141,18 @@ func (l *Line) is(kind string) bool {
 // shuts down in good order, the lack of a leader and what waits for it are no errors.
 func (l *Line) isError() bool {
 	switch {
-	case l.Error != "" && !l.Interrupted(), l.has(controller.Refused, controller.Ignored, controller.Accepted), l.counts[uncleanLeader] > 0,
+	case l.Error != "" && !l.Interrupted(), l.has(problem.Refused, problem.Ignored, problem.Accepted), l.counts[uncleanLeader] > 0,
 		l.Name == timeline.RecordsLostEvent:
 		return true
 	case l.Orderly:
 		return slices.ContainsFunc(l.Failures, func(f timeline.Failure) bool { return !f.NoCandidate() })
 	}
-	return l.has(controller.Waits) || len(l.Failures) > 0 || l.Lost() > 0 && !l.beginsDeletion()
+	return l.has(problem.Waits) || len(l.Failures) > 0 || l.Lost() > 0 && !l.beginsDeletion()
 }
 
 // has reports whether the line tells a problem with one of the outcomes.
-func (l *Line) has(outcomes ...controller.Outcome) bool {
-	return slices.ContainsFunc(l.Problems, func(p controller.Problem) bool { return !p.Ended && slices.Contains(outcomes, p.Outcome) })
+func (l *Line) has(outcomes ...problem.Outcome) bool {
+	return slices.ContainsFunc(l.Problems, func(p problem.Problem) bool { return !p.Ended && slices.Contains(outcomes, p.Outcome) })
 }
 
 // mayBe rules most events out of a Kind before their changes are unpacked.

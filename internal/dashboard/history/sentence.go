@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/pending"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -91,7 +91,7 @@ func (l *Line) effectsAfter(parts []string) string {
 
 // failures leaves out the new partitions that only wait for a broker, if a problem says so.
 func (l *Line) failures() int {
-	waits := l.has(controller.Waits)
+	waits := l.has(problem.Waits)
 	return len(slicesx.Filter(l.Failures, func(f timeline.Failure) bool { return !waits || !f.NoLiveReplica() }))
 }
 
@@ -130,7 +130,7 @@ func (l *Line) problemsText() []string {
 	default:
 		problems = begun
 	}
-	return slicesx.Map(problems, func(p controller.Problem) string {
+	return slicesx.Map(problems, func(p problem.Problem) string {
 		if p.Ended {
 			return p.String()
 		}
@@ -139,7 +139,7 @@ func (l *Line) problemsText() []string {
 }
 
 // ListedProblems returns the problems that stand below the sentence.
-func (l *Line) ListedProblems() []controller.Problem {
+func (l *Line) ListedProblems() []problem.Problem {
 	told := l.NewProblems()
 	return told[:min(len(told), 3)]
 }
@@ -211,11 +211,11 @@ func (l *Line) Inferred() bool { return l.Cause != nil && l.Cause.Inferred }
 func (l *Line) Tone() string {
 	left, joined := l.BrokerChanges()
 	switch {
-	case l.Error != "" || l.failures() > 0 || l.has(controller.Refused, controller.Ignored) || l.Name == timeline.RecordsLostEvent:
+	case l.Error != "" || l.failures() > 0 || l.has(problem.Refused, problem.Ignored) || l.Name == timeline.RecordsLostEvent:
 		return "bad"
 	case l.Name == timeline.TruncationEvent || l.Name == timeline.LossesUncertainEvent:
 		return "warn"
-	case l.has(controller.Waits, controller.Accepted) && (l.beginsDeletion() || l.Lost() == 0):
+	case l.has(problem.Waits, problem.Accepted) && (l.beginsDeletion() || l.Lost() == 0):
 		return "warn"
 	case l.beginsDeletion():
 		return "plain"

@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 )
 
 // Headline returns the sentence for a place that has no rows below it, so it gives the problems' reasons itself.
 func (l *Line) Headline() string {
-	parts := slicesx.Map(l.ListedProblems(), controller.Problem.String)
+	parts := slicesx.Map(l.ListedProblems(), problem.Problem.String)
 	if l.Reassigned+len(l.added) == 0 || l.Error != "" {
 		return l.sentence(parts)
 	}
-	if len(l.added) > 0 && !l.has(controller.Waits) { // the controller reports a wait only for a dead broker
+	if len(l.added) > 0 && !l.has(problem.Waits) { // the controller reports a wait only for a dead broker
 		parts = append(parts, "the reassignment has started, and waits for "+timeline.BrokersText(l.added)+" to catch up")
 	}
 	if l.Reassigned > 0 {

@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -88,7 +89,7 @@ func (t *builder) explainElectionWatch(e *event) {
 }
 
 func (t *builder) explainCause(e *event) {
-	a, c := action{taken: true}, cmp.Or(t.causeOf(e), &controller.Cause{})
+	a, c := action{taken: true}, cmp.Or(t.causeOf(e), &cause.Cause{})
 	switch {
 	case c.Notice != "":
 		t.view.fired = c.Path
@@ -125,7 +126,7 @@ func (t *builder) explainCause(e *event) {
 }
 
 // causeOf returns the cause of an event or, of several that were handled together, that of the followed partition.
-func (t *builder) causeOf(e *event) *controller.Cause {
+func (t *builder) causeOf(e *event) *cause.Cause {
 	for _, c := range e.Together {
 		if c != nil && t.follows != nil && c.Path == zkpaths.PartitionStatePath(*t.follows) {
 			return c
@@ -256,10 +257,10 @@ func (t *builder) explainEnd(e *event) {
 	if f := t.failureOf(e); f != nil && !e.IsAnswer() {
 		t.step(action{}, "A change of %s fails: %s", f.Partition, f.Words())
 	}
-	var outcome controller.Outcome
+	var outcome problem.Outcome
 	problems := e.NewProblems()
 	if t.follows != nil && !isAskedFor(e.Event) {
-		problems = slicesx.Filter(problems, func(p controller.Problem) bool { return p.Topic == "" || timeline.ScopeOf(*t.follows).HasProblem(p) })
+		problems = slicesx.Filter(problems, func(p problem.Problem) bool { return p.Topic == "" || timeline.ScopeOf(*t.follows).HasProblem(p) })
 	}
 	for _, p := range problems[:min(len(problems), maxProblems)] {
 		t.view.hand.Outcome, outcome = p.Outcome, p.Outcome
@@ -278,7 +279,7 @@ func (t *builder) explainEnd(e *event) {
 	case e.Resigned:
 		t.view.hand.Resigned = true
 		t.step(action{}, "%s resigns", capital(timeline.ControllerText(e.Controller)))
-	case r != nil && r.Outcome == controller.NothingToDo:
+	case r != nil && r.Outcome == problem.NothingToDo:
 		t.step(action{}, "There is nothing to do: %s", r.Reason)
 	case r != nil && r.Reason != "":
 		t.step(action{}, "It is done: %s", r.Reason)

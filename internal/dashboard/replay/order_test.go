@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/isrnotify"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -58,7 +58,7 @@ func TestVersionsOrderALeadersOwnWrite(t *testing.T) {
 
 func TestVersionsPutAlterPartitionAroundItsEvent(t *testing.T) {
 	granted := changing(watch(2, 0.1, "AlterPartitionReceived", ""), timeline.CauseAlterPartition, 2, 1, ids{1, 2}, ids{1, 2, 3})
-	granted.Cause = &controller.Cause{Request: "AlterPartition"}
+	granted.Cause = &cause.Cause{Request: "AlterPartition"}
 	for place := range 3 {
 		change := proposal(0, eventlog.ViaAlterPartition, 1, 1, ids{1, 2}, ids{1, 2, 3})
 		r := latest(t, ringOf(slices.Insert([]any{playedMove(), granted}, place, any(change))...))

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -39,7 +39,7 @@ func TestRealBrokersAnnouncementKeepsTheAnswer(t *testing.T) {
 func TestCreationThatWaitsHasNotFailed(t *testing.T) {
 	e := watch(1, 0, "TopicChange", zkpaths.BrokerTopics)
 	e.Failures = []timeline.Failure{{Partition: "pay-0", Error: "state change failed: none of the replicas [7] is alive"}}
-	e.Problems = []controller.Problem{{Subject: "creation of pay-0", Outcome: controller.Waits, Reason: "broker 7 is not registered"}}
+	e.Problems = []problem.Problem{{Subject: "creation of pay-0", Outcome: problem.Waits, Reason: "broker 7 is not registered"}}
 	l, _ := history.New(ringOf(e)).Line(1)
 	if !strings.HasSuffix(l.Headline(), "waits: broker 7 is not registered") || l.Tone() != "warn" {
 		t.Errorf("the news is %q (%s)", l.Headline(), l.Tone())

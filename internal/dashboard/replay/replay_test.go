@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/playback"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -109,7 +109,7 @@ func TestLargeEventCountsOnItsArrowsAndGuessesNoState(t *testing.T) {
 
 func TestMergedEventsLightTheFollowedPartitionsWatcher(t *testing.T) {
 	e := changing(watch(1, 0, "PartitionReassignmentIsrChange", "/brokers/topics/other/partitions/7/state"), timeline.CauseEpochBump, 1, 1, ids{1}, ids{1})
-	e.Together = []*controller.Cause{{Notice: "data", Path: statePath}}
+	e.Together = []*cause.Cause{{Notice: "data", Path: statePath}}
 	if s := latest(t, ringOf(e)).Steps[0]; s.Own[1].Fired != Lit || s.Hand.Together != 1 || len(s.Others) > 0 {
 		t.Errorf("the step has %+v and %+v", s.Own, s.Hand)
 	}
@@ -130,7 +130,7 @@ func TestInferredEventsShowZnodesAndNothingOfTheController(t *testing.T) {
 
 func TestTakeoverOfADedicatedControllerBeginsWithItsWatcher(t *testing.T) {
 	deleted, cleared := watch(1, 0, "Reelect", zkpaths.Controller), watch(2, 0.1, "Clearance", "")
-	cleared.Cause, cleared.TookOver = &controller.Cause{Process: "cluster checked"}, true
+	cleared.Cause, cleared.TookOver = &cause.Cause{Process: "cluster checked"}, true
 	r := latest(t, ringOf(deleted, sending(cleared, "UpdateMetadata", 1)))
 	wantSteps(t, r, "The watcher on /controller fires", "Controller 1 took over", "sends UpdateMetadata")
 	if rows := r.Steps[0].Others; len(rows) != 1 || rows[0].Fired != Lit {
@@ -140,7 +140,7 @@ func TestTakeoverOfADedicatedControllerBeginsWithItsWatcher(t *testing.T) {
 
 func TestRestartedCandidateHasNoWatchOfItsEarlierLife(t *testing.T) {
 	deleted, started := watch(1, 0, "Reelect", zkpaths.Controller), watch(2, 50, "Startup", "")
-	started.Cause, started.TookOver = &controller.Cause{Process: "session started"}, true
+	started.Cause, started.TookOver = &cause.Cause{Process: "session started"}, true
 	wantSteps(t, latest(t, ringOf(deleted, sending(started, "UpdateMetadata", 1))), "Controller 1 took over", "sends UpdateMetadata")
 }
 

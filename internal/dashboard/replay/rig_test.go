@@ -9,10 +9,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -28,7 +28,7 @@ type ids = []kafka.BrokerID
 // watch returns an event of controller 1 that a watch has caused.
 func watch(seq uint64, seconds float64, name, path string) timeline.Event {
 	return timeline.Event{Source: timeline.FromAdmin, Run: "a", Seq: seq, Time: at(seconds), Name: name, Controller: 1, Epoch: 1,
-		Cause: &controller.Cause{Notice: "data", Path: path}}
+		Cause: &cause.Cause{Notice: "data", Path: path}}
 }
 
 // changing adds a write of the state znode of orders-0, which broker 1 leads.

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -60,7 +61,7 @@ func (c *capture) Begin(batch []events.Event) {
 	}
 }
 
-func (c *capture) Handled(rec controller.Record) {
+func (c *capture) Handled(rec record.Record) {
 	e := c.event
 	rec.Reads, rec.OmittedReads, rec.Writes = e.Reads, e.OmittedReads, e.Writes
 	rec.Requests = slices.Clone(rec.Requests) // Encode adds hashes, and other observers may keep the original
@@ -81,7 +82,7 @@ func (c *capture) Handled(rec controller.Record) {
 	c.sink(e)
 }
 
-func (c *capture) Decided(d controller.Decision) {
+func (c *capture) Decided(d record.Decision) {
 	if len(c.event.Decisions) == c.limit {
 		c.pack.decision(&d)
 		return

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 )
 
 const (
@@ -25,7 +25,7 @@ func (e *Event) Encode(emit func(line []byte) error) error {
 		e.Requests[i].Hash = h.request(r)
 	}
 	p := linePacker{emit: emit, err: e.err, sequel: Event{Run: e.Run, Part: 1,
-		Record: controller.Record{Seq: e.Seq, Time: e.Time, Event: e.Event, Active: e.Active, Epoch: e.Epoch}}}
+		Record: record.Record{Seq: e.Seq, Time: e.Time, Event: e.Event, Active: e.Active, Epoch: e.Epoch}}}
 	if len(e.Packed) > 16 {
 		p.line = make([]byte, 0, maxRecordLine) // cheaper than growing to it
 	}

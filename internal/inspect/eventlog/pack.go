@@ -7,7 +7,7 @@ import (
 
 	"github.com/klauspost/compress/s2"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -100,7 +100,7 @@ func (p *packer) write(w *zkpaths.Write, o *zkpaths.Outcome) {
 	p.compress(blockSize)
 }
 
-func (p *packer) decision(d *controller.Decision) {
+func (p *packer) decision(d *record.Decision) {
 	p.ints(packedDecision, bit(d.Unclean))
 	p.text(d.Cause)
 	p.text(d.Rule)

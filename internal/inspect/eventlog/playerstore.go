@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -43,7 +43,7 @@ func (e *Event) checkCalls() error {
 }
 
 func (p *player) Read(_ context.Context, reads []zkpaths.Read) ([]zkpaths.Node, error) {
-	asked := make([]controller.RecordedRead, len(reads))
+	asked := make([]record.RecordedRead, len(reads))
 	for i, r := range reads {
 		asked[i] = readRow(r, zkpaths.Node{})
 	}
@@ -60,7 +60,7 @@ func (p *player) Transact(_ context.Context, writes []zkpaths.Write) ([]zkpaths.
 }
 
 func (p *player) write(call Call, writes []zkpaths.Write) ([]zkpaths.Outcome, error) {
-	asked := make([]controller.RecordedWrite, len(writes))
+	asked := make([]record.RecordedWrite, len(writes))
 	for i, w := range writes {
 		w.Data, _ = zkmeta.Redact(w.Path, w.Data)
 		asked[i] = writeRow(w, zkpaths.Outcome{})
@@ -76,15 +76,15 @@ type rowKind[Row any] struct {
 }
 
 var (
-	readRows  = rowKind[controller.RecordedRead]{sameRead, readText}
-	writeRows = rowKind[controller.RecordedWrite]{sameWrite, writeText}
+	readRows  = rowKind[record.RecordedRead]{sameRead, readText}
+	writeRows = rowKind[record.RecordedWrite]{sameWrite, writeText}
 )
 
-func sameRead(a, b controller.RecordedRead) bool {
+func sameRead(a, b record.RecordedRead) bool {
 	return a.Op == b.Op && a.Path == b.Path && a.Watch == b.Watch
 }
 
-func sameWrite(a, b controller.RecordedWrite) bool {
+func sameWrite(a, b record.RecordedWrite) bool {
 	return a.Op == b.Op && a.Path == b.Path && a.Expect == b.Expect &&
 		(a.Data == nil) == (b.Data == nil) && (a.Data == nil || *a.Data == *b.Data)
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -138,14 +138,14 @@ func rowText[Row any](rows []Row, i int, describe func(Row) string) string {
 	return describe(rows[i])
 }
 
-func readText(r controller.RecordedRead) string {
+func readText(r record.RecordedRead) string {
 	if r.Watch {
 		return r.Op + " and watch\n" + r.Path
 	}
 	return r.Op + "\n" + r.Path
 }
 
-func writeText(w controller.RecordedWrite) string {
+func writeText(w record.RecordedWrite) string {
 	s := w.Op
 	if !strings.HasPrefix(w.Op, "create") {
 		s += fmt.Sprint(" if version ", w.Expect)
@@ -156,12 +156,12 @@ func writeText(w controller.RecordedWrite) string {
 	return s
 }
 
-func requestText(r controller.RecordedRequest) string {
+func requestText(r record.RecordedRequest) string {
 	return fmt.Sprintf("%s to broker %d\n%s, hash %s\n%v", r.Kind, r.To, humanize.Counted(len(r.Partitions)+r.Omitted, "partition"), r.Hash, humanize.List(r.Partitions))
 }
 
 func callText(c Call) string { return fmt.Sprintf("%s with fence %d", c.Op, c.Fence) }
 
-func roleText(r controller.Record) string {
+func roleText(r record.Record) string {
 	return fmt.Sprintf("active: %t\ncontroller epoch: %d", r.Active, r.Epoch)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 )
 
 func sequence(prefix string, first, count int64) (names []string) {
@@ -19,7 +19,7 @@ func sequence(prefix string, first, count int64) (names []string) {
 func unfolded(lists ...[]string) ([]string, error) {
 	var e Event
 	for _, list := range lists {
-		e.Reads = append(e.Reads, controller.RecordedRead{Children: list})
+		e.Reads = append(e.Reads, record.RecordedRead{Children: list})
 	}
 	err := e.unfoldRanges()
 	return e.Reads[0].Children, err

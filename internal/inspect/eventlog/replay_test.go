@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
@@ -166,7 +167,7 @@ func TestDecisionsHaveReasons(t *testing.T) {
 	for _, e := range eventsOf(t, recordIncident(t, eventlog.PlainRows, nil)) {
 		for _, d := range e.Decisions {
 			got = append(got, fmt.Sprintf("%v->%d %s, %s, %t: %s", d.Before.ISR, d.After.Leader, d.Cause, d.Rule, d.Unclean, d.Chosen))
-			if slices.ContainsFunc(e.Transitions, func(tr controller.Transition) bool { return tr.Chosen == d.Chosen && tr.Rule == d.Rule }) {
+			if slices.ContainsFunc(e.Transitions, func(tr record.Transition) bool { return tr.Chosen == d.Chosen && tr.Rule == d.Rule }) {
 				chosen = append(chosen, d.Chosen)
 			}
 		}
@@ -181,7 +182,7 @@ func TestDecisionsHaveReasons(t *testing.T) {
 
 func TestPackedRowsEqualPlainOnes(t *testing.T) {
 	plain, packed := eventsOf(t, recordIncident(t, eventlog.PlainRows, nil)), eventsOf(t, recordIncident(t, 0, nil))
-	notPacked := cmpopts.IgnoreFields(controller.Decision{}, "Order")
+	notPacked := cmpopts.IgnoreFields(record.Decision{}, "Order")
 	for i, e := range plain {
 		for j, r := range e.Reads {
 			if strings.HasSuffix(r.Path, "/state") {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/rules/lostwrite"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -34,14 +34,14 @@ func parseCode(name string) (zkpaths.Code, bool) {
 	return zkpaths.Failed, false
 }
 
-func readRow(r zkpaths.Read, n zkpaths.Node) controller.RecordedRead {
-	return controller.RecordedRead{Op: readNames[r.Op], Path: r.Path, Watch: r.Watch, Code: codeName(n.Code), Data: text(n.Data),
+func readRow(r zkpaths.Read, n zkpaths.Node) record.RecordedRead {
+	return record.RecordedRead{Op: readNames[r.Op], Path: r.Path, Watch: r.Watch, Code: codeName(n.Code), Data: text(n.Data),
 		Version: n.Stat.Version, Children: slices.Clone(n.Children), Czxid: n.Stat.Czxid, Mzxid: n.Stat.Mzxid, Mtime: n.Stat.Mtime,
 		Owner: n.Stat.EphemeralOwner, NumChildren: n.Stat.NumChildren, Error: errorText(n.Err)}
 }
 
 // nodeOf returns the answer in a row.
-func nodeOf(r controller.RecordedRead) zkpaths.Node {
+func nodeOf(r record.RecordedRead) zkpaths.Node {
 	code, _ := parseCode(r.Code)
 	n := zkpaths.Node{Code: code, Children: slices.Clone(r.Children), Err: textError(r.Error),
 		Stat: zkpaths.Stat{Version: r.Version, Czxid: r.Czxid, Mzxid: r.Mzxid, Mtime: r.Mtime, EphemeralOwner: r.Owner, NumChildren: r.NumChildren}}
@@ -52,17 +52,17 @@ func nodeOf(r controller.RecordedRead) zkpaths.Node {
 }
 
 // ReadOf returns the read in a row, and its answer.
-func ReadOf(r controller.RecordedRead) (zkpaths.Read, zkpaths.Node) {
+func ReadOf(r record.RecordedRead) (zkpaths.Read, zkpaths.Node) {
 	return zkpaths.Read{Op: zkpaths.ReadOp(slices.Index(readNames[:], r.Op)), Path: r.Path, Watch: r.Watch}, nodeOf(r)
 }
 
-func writeRow(w zkpaths.Write, o zkpaths.Outcome) controller.RecordedWrite {
-	return controller.RecordedWrite{Op: writeNames[w.Op], Path: w.Path, Data: text(w.Data), Expect: w.Version,
+func writeRow(w zkpaths.Write, o zkpaths.Outcome) record.RecordedWrite {
+	return record.RecordedWrite{Op: writeNames[w.Op], Path: w.Path, Data: text(w.Data), Expect: w.Version,
 		Code: codeName(o.Code), Version: o.Version, Created: o.Path, Error: errorText(o.Err)}
 }
 
 // outcomeOf returns the answer in a row.
-func outcomeOf(w controller.RecordedWrite) zkpaths.Outcome {
+func outcomeOf(w record.RecordedWrite) zkpaths.Outcome {
 	code, _ := parseCode(w.Code)
 	return zkpaths.Outcome{Code: code, Version: w.Version, Path: w.Created, Err: textError(w.Error)}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/klauspost/compress/s2"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -53,7 +53,7 @@ func (e *Event) unpack() error {
 		case packedWrite:
 			e.Writes = append(e.Writes, d.write())
 		case packedDecision:
-			e.Decisions = append(e.Decisions, controller.Decision{Unclean: d.int() != 0, Cause: d.text(), Rule: d.text(), Topic: d.text(),
+			e.Decisions = append(e.Decisions, record.Decision{Unclean: d.int() != 0, Cause: d.text(), Rule: d.text(), Topic: d.text(),
 				Partition: d.int32(), Replicas: d.brokers(), Before: d.leadership(), After: d.leadership(), Chosen: d.text()})
 		case packedInput:
 			e.Inputs = append(e.Inputs, d.data())
@@ -116,7 +116,7 @@ func (d *decoder) leadership() (l kafka.Leadership) {
 	return l
 }
 
-func (d *decoder) read() controller.RecordedRead {
+func (d *decoder) read() record.RecordedRead {
 	r := zkpaths.Read{Op: zkpaths.ReadOp(d.below(len(readNames))), Watch: d.int() != 0}
 	n := zkpaths.Node{Code: d.code()}
 	r.Path, n.Data = d.text(), d.data()
@@ -128,7 +128,7 @@ func (d *decoder) read() controller.RecordedRead {
 	return readRow(r, n)
 }
 
-func (d *decoder) write() controller.RecordedWrite {
+func (d *decoder) write() record.RecordedWrite {
 	w := zkpaths.Write{Op: zkpaths.WriteOp(d.below(len(writeNames)))}
 	o := zkpaths.Outcome{Code: d.code()}
 	w.Path, w.Data, w.Version = d.text(), d.data(), d.int32()

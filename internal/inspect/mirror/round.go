@@ -6,11 +6,11 @@ import (
 	"path"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/infer"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -21,17 +21,17 @@ type round struct {
 	c       *zkmeta.Cluster
 	now     time.Time
 	events  []*timeline.Event
-	byCause map[cause]*timeline.Event
+	byCause map[eventKey]*timeline.Event
 }
 
-type cause struct {
+type eventKey struct {
 	name, because string
 	epoch         int32
 }
 
 // event returns the round's event for a cause. The first write gives it its time.
 func (r *round) event(why infer.Trigger, epoch int32, at infer.Stamp) *timeline.Event {
-	key := cause{cmp.Or(why.Event, "Write"), why.Text, epoch}
+	key := eventKey{cmp.Or(why.Event, "Write"), why.Text, epoch}
 	if e := r.byCause[key]; e != nil {
 		return e
 	}
@@ -42,7 +42,7 @@ func (r *round) event(why infer.Trigger, epoch int32, at infer.Stamp) *timeline.
 		e.Controller = id
 	}
 	if why.Event != "" {
-		e.Cause = &controller.Cause{Notice: why.Notice, Path: why.Path, Inferred: true}
+		e.Cause = &cause.Cause{Notice: why.Notice, Path: why.Path, Inferred: true}
 	}
 	r.byCause[key], r.events = e, append(r.events, e)
 	return e

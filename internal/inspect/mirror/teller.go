@@ -56,7 +56,7 @@ func (t *teller) tell(c *zkmeta.Cluster, lost, now time.Time) {
 		t.note(GapEvent, lost, fmt.Sprintf("ZooKeeper was unreachable from %s to %s; changes in between may be missing",
 			lost.UTC().Format(layout), now.UTC().Format(layout)))
 	}
-	d := difference{round: &round{teller: t, c: c, now: now, byCause: map[cause]*timeline.Event{}}}
+	d := difference{round: &round{teller: t, c: c, now: now, byCause: map[eventKey]*timeline.Event{}}}
 	d.compareRoots() // at the beginning, only so that the brokers and requests are known
 	if !began {
 		d.compareTopics()

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -101,7 +101,7 @@ func applyFirst[T any](rows []T, n int, apply func(*T)) (rest []T) {
 	return rows[n:]
 }
 
-func (b *builder) read(r *controller.RecordedRead) {
+func (b *builder) read(r *record.RecordedRead) {
 	if !validPath(r.Path) || r.Code != codeOK && r.Code != codeNoNode {
 		return
 	}
@@ -206,7 +206,7 @@ func (b *builder) stale(n *node, read zkpaths.Stat) bool {
 	return read.Version < known.Version && (!b.from.inCharge || b.overlaps(n))
 }
 
-func (b *builder) write(w *controller.RecordedWrite) {
+func (b *builder) write(w *record.RecordedWrite) {
 	path := w.Path
 	if w.Op == "create-sequential" {
 		path = w.Created

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -19,8 +19,8 @@ import (
 )
 
 type (
-	reads  = []controller.RecordedRead
-	writes = []controller.RecordedWrite
+	reads  = []record.RecordedRead
+	writes = []record.RecordedWrite
 )
 
 const statePath = "/brokers/topics/t/partitions/0/state"
@@ -33,8 +33,8 @@ func lineOf(v any) string {
 }
 
 // eventLine returns an event that takes 10 ms. Epoch 0 is a standby's.
-func eventLine(run string, epoch int32, millis int, r reads, w writes, d ...controller.Decision) string {
-	return lineOf(eventlog.Event{Run: run, Decisions: d, Record: controller.Record{Seq: uint64(millis + 1), Time: at(millis), Micros: 10_000,
+func eventLine(run string, epoch int32, millis int, r reads, w writes, d ...record.Decision) string {
+	return lineOf(eventlog.Event{Run: run, Decisions: d, Record: record.Record{Seq: uint64(millis + 1), Time: at(millis), Micros: 10_000,
 		Event: "Some", Active: epoch > 0, Epoch: epoch, Reads: r, Writes: w}})
 }
 
@@ -43,16 +43,16 @@ func reportLine(millis, leader int, from, to string) string {
 		at(millis).Format(time.RFC3339Nano), leader, from, to)
 }
 
-func got(path, data string, version int32) controller.RecordedRead {
-	return controller.RecordedRead{Op: "getData", Path: path, Code: codeOK, Data: &data, Version: version, Czxid: 7, Mtime: at(-5).UnixMilli()}
+func got(path, data string, version int32) record.RecordedRead {
+	return record.RecordedRead{Op: "getData", Path: path, Code: codeOK, Data: &data, Version: version, Czxid: 7, Mtime: at(-5).UnixMilli()}
 }
 
-func listed(path string, names ...string) controller.RecordedRead {
-	return controller.RecordedRead{Op: "getChildren", Path: path, Code: codeOK, Children: names}
+func listed(path string, names ...string) record.RecordedRead {
+	return record.RecordedRead{Op: "getChildren", Path: path, Code: codeOK, Children: names}
 }
 
-func set(path, data string, version int32) controller.RecordedWrite {
-	return controller.RecordedWrite{Op: "set", Path: path, Code: codeOK, Data: &data, Version: version}
+func set(path, data string, version int32) record.RecordedWrite {
+	return record.RecordedWrite{Op: "set", Path: path, Code: codeOK, Data: &data, Version: version}
 }
 
 func state(leader int, isr string) string {
@@ -72,7 +72,7 @@ func TestWhatCounts(t *testing.T) {
 	gone := reads{{Op: "exists", Path: zkpaths.Controller, Code: codeNoNode}}
 	refused := set(statePath, state(2, "2"), 0)
 	refused.Code = "unknown"
-	grant := controller.Decision{Topic: "t", Cause: "alter-partition"}
+	grant := record.Decision{Topic: "t", Cause: "alter-partition"}
 	grant.After.ISR = append(grant.After.ISR, 1)
 	for name, c := range map[string]struct{ lines, want string }{
 		"a leader's report":              {reportLine(50, 1, "2,1", "1"), head + "leader 1 isr [1] v4"},

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
@@ -73,7 +75,7 @@ func (e *Event) removal() string {
 }
 
 // ReasonFor is Reason for one of the event's decisions.
-func (e *Event) ReasonFor(d *controller.Decision) string {
+func (e *Event) ReasonFor(d *record.Decision) string {
 	reason := e.Reason()
 	switch {
 	case d.Cause == statemachine.PreferredElection.String():
@@ -94,7 +96,7 @@ func (e *Event) ReasonFor(d *controller.Decision) string {
 }
 
 // displaced returns the leader that a decision replaces, or else the brokers that it takes out of the ISR.
-func displaced(d *controller.Decision) []kafka.BrokerID {
+func displaced(d *record.Decision) []kafka.BrokerID {
 	if d.After.Leader != d.Before.Leader {
 		return []kafka.BrokerID{d.Before.Leader}
 	}
@@ -171,7 +173,7 @@ func (e *Event) Trigger() string {
 }
 
 // NoticeText says what a watch has reported of a znode, which it calls by the given name.
-func NoticeText(c *controller.Cause, znode string) string {
+func NoticeText(c *cause.Cause, znode string) string {
 	switch c.Notice {
 	case "children":
 		return "children of " + znode + " changed"
@@ -182,7 +184,7 @@ func NoticeText(c *controller.Cause, znode string) string {
 }
 
 // BriefTrigger is Trigger for a rehearsal, whose steps have neither real addresses nor links to earlier events.
-func BriefTrigger(c *controller.Cause) string {
+func BriefTrigger(c *cause.Cause) string {
 	switch {
 	case c == nil || c.Own:
 		return "queued by the controller"

@@ -3,7 +3,7 @@ package timeline
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -22,7 +22,7 @@ func TestADeletionIsNotCalledARequest(t *testing.T) {
 		{"TopicDeletion", "children", Value{Path: zkpaths.DeleteTopics, Listed: true}, "a child of /admin/delete_topics was deleted"},
 		{"IsrChangeNotification", "children", Value{Path: zkpaths.ISRNotifications, Listed: true}, "a child of /isr_change_notification was deleted"},
 	} {
-		e := Event{Source: FromAdmin, Name: tc.event, Cause: &controller.Cause{Notice: tc.notice, Path: tc.found.Path}, Values: []Value{tc.found}}
+		e := Event{Source: FromAdmin, Name: tc.event, Cause: &cause.Cause{Notice: tc.notice, Path: tc.found.Path}, Values: []Value{tc.found}}
 		if got := e.Reason(); got != tc.want {
 			t.Errorf("%s, %s, %+v: %q, want %q", tc.event, tc.notice, tc.found, got, tc.want)
 		}

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -21,9 +21,9 @@ func TestHistory(t *testing.T) {
 	}
 	created, elected := change(FromRecord, CauseNew, nil, first), change(FromRecord, "offline", &first, second)
 	retried := elected
-	retried.Cause = &controller.Cause{Timer: "1s", SetBy: 1}
+	retried.Cause = &cause.Cause{Timer: "1s", SetBy: 1}
 	deleted := Event{Writes: []Write{{Op: "delete", Path: "/brokers/topics/orders"}}}
-	refused := Event{Cause: &controller.Cause{Answer: "LeaderAndIsr", From: 3.0, ToSeq: 1}}
+	refused := Event{Cause: &cause.Cause{Answer: "LeaderAndIsr", From: 3.0, ToSeq: 1}}
 	addAbout(&refused, map[string]any{"Errors": map[string]any{"orders-2": float64(kafka.KafkaStorageError)}})
 	deleting := change(FromRecord, CauseReplicaOffline, &first, State{-1, 1, ids{2}, 1})
 	deleting.Name = "TopicDeletion"
@@ -38,7 +38,7 @@ func TestHistory(t *testing.T) {
 		`no answer of the leader is known before 2 since \S+ or earlier`:           {elected},
 		`led by 2, since \S+ the latest epoch is 4 .* others may have led`:         {created, change(FromRecord, Seen, nil, State{2, 4, ids{2}, 9})},
 		`answered after 1000.0 ms with KAFKA_STORAGE_ERROR`:                        {elected, refused},
-		`set by event 1, BrokerChange: children of /brokers/ids changed`:           {{Name: "BrokerChange", Error: "x", Cause: &controller.Cause{Notice: "children", Path: "/brokers/ids"}}, retried},
+		`set by event 1, BrokerChange: children of /brokers/ids changed`:           {{Name: "BrokerChange", Error: "x", Cause: &cause.Cause{Notice: "children", Path: "/brokers/ids"}}, retried},
 		`was led by 2.* deleted with its topic`:                                    {created, deleted},
 		`is led by 2, epoch 0.* is known source`:                                   {elected, deleted, created},
 		`first leader of a new partition.* source event log`:                       {created, elected, change(FromImport, "offline", &first, second)},

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
@@ -45,7 +45,7 @@ func (f Failure) Words() string {
 
 // NewProblems returns the problems that the event has not ended, for people to read. The reason of a refused election
 // is the text of its failure.
-func (e *Event) NewProblems() (problems []controller.Problem) {
+func (e *Event) NewProblems() (problems []problem.Problem) {
 	for _, p := range e.Problems {
 		if p.Path == zkpaths.PreferredElection {
 			p.Reason = Failure{Error: p.Reason}.Words()

@@ -3,13 +3,13 @@ package timeline
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 )
 
 // The texts are those of released versions, so they are spelled out.
 func TestReasonsOfImportedTransactions(t *testing.T) {
-	inferred := Event{Cause: &controller.Cause{Inferred: true}}
+	inferred := Event{Cause: &cause.Cause{Inferred: true}}
 	for _, tc := range []struct {
 		event         Event
 		because, want string

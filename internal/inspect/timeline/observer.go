@@ -1,7 +1,7 @@
 package timeline
 
 import (
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -72,7 +72,7 @@ func (o *Observer) Wrote(writes []zkpaths.Write, outcomes []zkpaths.Outcome) {
 }
 
 // Decided implements controller.DecisionObserver.
-func (o *Observer) Decided(d controller.Decision) {
+func (o *Observer) Decided(d record.Decision) {
 	if o.ring.tooLarge(&o.packer) {
 		o.omitted++
 		return
@@ -86,7 +86,7 @@ func (o *Observer) Decided(d controller.Decision) {
 func (o *Observer) Transitioned(l *transition.List) { o.counts, o.steps = packTransitions(l) }
 
 // Handled implements controller.DecisionObserver.
-func (o *Observer) Handled(rec controller.Record) {
+func (o *Observer) Handled(rec record.Record) {
 	defer func() {
 		o.omitted, o.election, o.reads, o.moreReads, o.writes = 0, false, nil, 0, nil
 		o.values, o.calls, o.counts, o.steps = nil, 0, transition.List{}, nil

@@ -3,7 +3,7 @@ package timeline
 import (
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,7 +23,7 @@ func TestReasonForNamesTheBroker(t *testing.T) {
 		{"LeaderAndIsrResponseReceived", state(1, 2, 3), state(1, 3), "the log directory of broker 2 failed"},
 	} {
 		e := Event{Name: tc.event}
-		if got := e.ReasonFor(&controller.Decision{Before: tc.before, After: tc.after}); got != tc.want {
+		if got := e.ReasonFor(&record.Decision{Before: tc.before, After: tc.after}); got != tc.want {
 			t.Errorf("%s, %v to %v: %q, want %q", tc.event, tc.before.ISR, tc.after.ISR, got, tc.want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -127,7 +128,7 @@ func (c *converter) addChanges(e *Event, rec *eventlog.Event) {
 	e.Changes = append(e.Changes, written...)
 }
 
-func readStates(reads []controller.RecordedRead) (seen []Change) {
+func readStates(reads []record.RecordedRead) (seen []Change) {
 	for _, r := range reads {
 		if change, ok := seenState(r.Path, r.Data, r.Version); ok {
 			seen = append(seen, change)
@@ -147,12 +148,12 @@ func seenState(path string, data *string, version int32) (Change, bool) {
 }
 
 // isListed reports whether a write succeeded, and is not below a topic. Changes or the topic's deletion stand for those.
-func isListed(w controller.RecordedWrite) bool {
+func isListed(w record.RecordedWrite) bool {
 	return w.Code == zkpaths.OK.String() && w.Op != "check" && !belowTopic(w.Path)
 }
 
-func addWrites(e *Event, writes []controller.RecordedWrite, calls []eventlog.Call) {
-	add := func(rows []controller.RecordedWrite, order int) {
+func addWrites(e *Event, writes []record.RecordedWrite, calls []eventlog.Call) {
+	add := func(rows []record.RecordedWrite, order int) {
 		for _, w := range rows {
 			if isListed(w) {
 				e.Writes = withWrite(e.Writes, Write{w.Op, w.Path, w.Version, payload(w.Data), order})
@@ -181,7 +182,7 @@ func belowTopic(path string) bool {
 	return inTopics && strings.Contains(rest, "/")
 }
 
-func addReads(e *Event, reads []controller.RecordedRead) {
+func addReads(e *Event, reads []record.RecordedRead) {
 	for _, r := range reads[:min(len(reads), listedReads)] {
 		e.Reads = append(e.Reads, Read{r.Path, r.Op == "getChildren", r.Code == zkpaths.NoNode.String(), r.Version})
 	}
@@ -195,7 +196,7 @@ func addReads(e *Event, reads []controller.RecordedRead) {
 }
 
 // listedBrokers returns the brokers that an event found, or nil if it did not look.
-func listedBrokers(reads []controller.RecordedRead) (brokers map[kafka.BrokerID]int64) {
+func listedBrokers(reads []record.RecordedRead) (brokers map[kafka.BrokerID]int64) {
 	for _, r := range reads {
 		if r.Code != zkpaths.OK.String() {
 			continue

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 )
 
 func TestCommandsOfARemedyAskForTheirCluster(t *testing.T) {
@@ -15,7 +15,7 @@ func TestCommandsOfARemedyAskForTheirCluster(t *testing.T) {
 		"run zkcontroller elect unclean --partition t-0 --bootstrap-server HOST:PORT; or wait": "run zkcontroller elect unclean --partition t-0 --bootstrap-server HOST:PORT; or wait",
 		"start broker 3": "start broker 3",
 	} {
-		if got := ProblemText(controller.Problem{Remedy: remedy}); !strings.HasSuffix(got, "Remedy: "+want) {
+		if got := ProblemText(problem.Problem{Remedy: remedy}); !strings.HasSuffix(got, "Remedy: "+want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -88,7 +88,7 @@ func (t topicZnodes) wrote(changes []replicaChange, w Write, limit int) []replic
 
 // changesOf notes the reads and writes of a logged event in the order of its calls, and returns all its changes.
 func (t topicZnodes) changesOf(rec *eventlog.Event) (changes []replicaChange) {
-	note := func(reads []controller.RecordedRead, writes []controller.RecordedWrite) {
+	note := func(reads []record.RecordedRead, writes []record.RecordedWrite) {
 		for _, r := range reads {
 			if _, ok := zkpaths.ParseTopicPath(r.Path); ok {
 				read, node := eventlog.ReadOf(r)

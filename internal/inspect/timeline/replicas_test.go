@@ -12,8 +12,10 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -159,7 +161,7 @@ func TestShowListsTheFirstReplicaChangesOfALargeEvent(t *testing.T) {
 // setOrders has an observer handle an event that sets the topic's znode, and returns that event.
 func setOrders(o *Observer, data []byte, outcome zkpaths.Outcome) Event {
 	o.Wrote([]zkpaths.Write{{Op: zkpaths.Set, Path: zkpaths.TopicPath("orders"), Data: data}}, []zkpaths.Outcome{outcome})
-	o.Handled(controller.Record{Event: "E", Cause: &controller.Cause{}})
+	o.Handled(record.Record{Event: "E", Cause: &cause.Cause{}})
 	last, _ := o.ring.Extent()
 	kept, _ := o.ring.After(last-1, 1)
 	return kept[0].Event()

@@ -10,8 +10,10 @@ import (
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -23,14 +25,14 @@ func liveHeap() int {
 	return int(m.HeapAlloc)
 }
 
-func elect(o controller.DecisionObserver, partitions int) (last controller.Decision) {
+func elect(o controller.DecisionObserver, partitions int) (last record.Decision) {
 	for i := range partitions {
-		last = controller.Decision{Topic: "topic" + strconv.Itoa(i/10), Partition: int32(i), Replicas: ids{1001, 2}, Cause: "offline", Chosen: "why", Rule: "4.7", Unclean: true}
+		last = record.Decision{Topic: "topic" + strconv.Itoa(i/10), Partition: int32(i), Replicas: ids{1001, 2}, Cause: "offline", Chosen: "why", Rule: "4.7", Unclean: true}
 		last.Before.LeaderAndISR = kafka.LeaderAndISR{Leader: -1, LeaderEpoch: 7, ISR: ids{1001}, ZKVersion: 300}
 		last.After.LeaderAndISR = kafka.LeaderAndISR{Leader: 2, LeaderEpoch: 8, ISR: ids{2}, ZKVersion: 301}
 		o.Decided(last)
 	}
-	o.Handled(controller.Record{Event: "E", Cause: &controller.Cause{}, Requests: make([]controller.RecordedRequest, 5)})
+	o.Handled(record.Record{Event: "E", Cause: &cause.Cause{}, Requests: make([]record.RecordedRequest, 5)})
 	return last
 }
 
@@ -79,7 +81,7 @@ func TestRingKeepsElectionsThroughISRChanges(t *testing.T) {
 	r.maxEvents = 100
 	o := r.Observer("a", 1, nil)
 	d := elect(o, 3000)
-	o.Handled(controller.Record{Event: events.Inspect{}.Name()})
+	o.Handled(record.Record{Event: events.Inspect{}.Name()})
 	var all sync.WaitGroup
 	for range 2 {
 		all.Go(func() {

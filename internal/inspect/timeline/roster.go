@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -23,7 +23,7 @@ type Roster struct {
 
 // listsBrokers reports whether an event lists the brokers: a BrokerChange, or the first after a controller epoch.
 // If the change waits for a witness, a later BrokerChange acts on the list.
-func listsBrokers(rec *controller.Record, epoch int32) bool {
+func listsBrokers(rec *record.Record, epoch int32) bool {
 	held := rec.NoBrokerAnswered && len(rec.Requests)+len(rec.Writes) == 0
 	return rec.Active && (rec.Epoch != epoch || rec.Event == events.BrokerChange{}.Name() && !held)
 }
@@ -56,7 +56,7 @@ func (r *Roster) update(e *Event, now map[kafka.BrokerID]int64) {
 
 // noteShutdown marks a ControlledShutdown as orderly, and remembers who has asked. It also marks a BrokerChange that
 // finds no witness because all brokers are shutting down.
-func (r *Roster) noteShutdown(e *Event, rec *controller.Record, asked []kafka.BrokerID) {
+func (r *Roster) noteShutdown(e *Event, rec *record.Record, asked []kafka.BrokerID) {
 	isRequest, isHeld := e.Name == events.ControlledShutdown{}.Name(), rec.NoBrokerAnswered && e.Name == events.BrokerChange{}.Name()
 	if !isRequest && !isHeld {
 		return
@@ -98,7 +98,7 @@ func (r *Roster) Describer(run string, id kafka.BrokerID, brokers func() []kafka
 
 // Event returns the event that has just ended, without its changes and Because. It must see every event that
 // lists the brokers.
-func (d *Describer) Event(rec *controller.Record) Event {
+func (d *Describer) Event(rec *record.Record) Event {
 	e := eventOf(rec, FromAdmin, d.run, d.id)
 	if listsBrokers(rec, d.epoch) {
 		d.epoch = rec.Epoch

@@ -8,7 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/internal/rules/transition"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -93,7 +94,7 @@ func TestRingCountsTheMemoryOfTransitions(t *testing.T) {
 		o := r.Observer("a", 1, nil)
 		for range rounds {
 			o.Transitioned(&l)
-			o.Handled(controller.Record{Event: "E", Cause: &controller.Cause{}})
+			o.Handled(record.Record{Event: "E", Cause: &cause.Cause{}})
 		}
 		size := liveHeap() - before
 		if _, dropped := r.Extent(); size > 2e6 || size < 1e6 || dropped == 0 {

@@ -5,17 +5,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 )
 
 // ProblemText returns a problem with its remedy.
-func ProblemText(p controller.Problem) string {
+func ProblemText(p problem.Problem) string {
 	return join(". Remedy: ", p.String(), AddressedRemedy(p.Remedy, nil))
 }
 
 // Unresolved is a problem that has outlasted the event that told it.
 type Unresolved struct {
-	controller.Problem
+	problem.Problem
 	Since   time.Time `json:"since"`
 	Run     string    `json:"run,omitempty"`
 	Seq     uint64    `json:"seq"`

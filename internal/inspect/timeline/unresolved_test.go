@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 )
 
 func TestUnresolvedProblemsEndWithTheirTerm(t *testing.T) {
-	waits := func(topic string) []controller.Problem {
-		return []controller.Problem{{Subject: "deletion of " + topic, Outcome: controller.Waits, Reason: "broker 3 is not registered", Remedy: "start it", Topic: topic, Key: topic}}
+	waits := func(topic string) []problem.Problem {
+		return []problem.Problem{{Subject: "deletion of " + topic, Outcome: problem.Waits, Reason: "broker 3 is not registered", Remedy: "start it", Topic: topic, Key: topic}}
 	}
 	steps := []struct {
 		event Event
@@ -19,7 +21,7 @@ func TestUnresolvedProblemsEndWithTheirTerm(t *testing.T) {
 		{Event{Run: "a", Epoch: 5, Problems: waits("one")}, "one"},
 		{Event{Run: "b"}, "one"}, // a standby
 		{Event{Run: "a", Epoch: 5, Problems: waits("two")}, "one two"},
-		{Event{Run: "a", Epoch: 5, Problems: []controller.Problem{{Key: "one", Ended: true}}}, "two"},
+		{Event{Run: "a", Epoch: 5, Problems: []problem.Problem{{Key: "one", Ended: true}}}, "two"},
 		{Event{Run: "b", Epoch: 6, Problems: waits("three")}, "three"},
 		{Event{Run: "a", Epoch: 5, Problems: waits("late")}, "three"}, // it has been deposed
 		{Event{Run: "a", Resigned: true}, "three"},
@@ -50,7 +52,7 @@ func TestUnresolvedProblemsEndWithTheirTerm(t *testing.T) {
 }
 
 func TestClearanceSaysWhatItIs(t *testing.T) {
-	e := Event{Name: controller.Clearance{}.Name(), Controller: 1001, TookOver: true, Cause: &controller.Cause{Process: "cluster checked"}}
+	e := Event{Name: controller.Clearance{}.Name(), Controller: 1001, TookOver: true, Cause: &cause.Cause{Process: "cluster checked"}}
 	e.addCause()
 	if want := "controller 1001 took over: it checked whether it may lead the cluster"; e.Because != want {
 		t.Errorf("got %q, want %q", e.Because, want)

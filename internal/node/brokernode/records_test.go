@@ -20,6 +20,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/brokers"
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/node/nodenet"
@@ -356,7 +357,7 @@ func TestRecordFileLinksCausesAndEffects(t *testing.T) {
 			if c.Answer == "" {
 				continue
 			}
-			asked := func(r controller.RecordedRequest) bool { return r.Kind == c.Answer && c.From == float64(r.To) }
+			asked := func(r record.RecordedRequest) bool { return r.Kind == c.Answer && c.From == float64(r.To) }
 			if about, _ := l.About.(map[string]any); about["Broker"] != c.From || !slices.ContainsFunc(all[c.ToSeq-1].Requests, asked) {
 				t.Fatalf("answer %+v about %v to %+v", c, l.About, all[c.ToSeq-1])
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/node/candidacy"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
@@ -23,10 +24,10 @@ func (c *Cluster) Reassign(ctx context.Context, tp kafka.TopicPartition, target 
 	if err := c.checkReassignment(tp, target); err != nil {
 		return err
 	}
-	var refusal atomic.Pointer[controller.Problem]
-	defer c.Notes.Problems.Watch(func(p controller.Problem) {
+	var refusal atomic.Pointer[problem.Problem]
+	defer c.Notes.Problems.Watch(func(p problem.Problem) {
 		ofEntry := p.Path == zkpaths.ReassignPartitions && p.Topic == tp.Topic && slices.Contains(p.Partitions, tp.Partition)
-		if ofEntry && p.Outcome == controller.Refused {
+		if ofEntry && p.Outcome == problem.Refused {
 			refusal.Store(&p)
 		}
 	})()

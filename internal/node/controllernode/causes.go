@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/node/dedicated"
@@ -36,14 +37,14 @@ func (p *causingPorts) Wrap(ev events.Event) events.Event {
 	return cause.Wrap(ev, cause.Cause{Own: true, SetBy: p.seq})
 }
 
-func (*causingPorts) Decided(controller.Decision) {}
+func (*causingPorts) Decided(record.Decision) {}
 
-func (p *causingPorts) Handled(rec controller.Record) { p.seq = rec.Seq + 1 }
+func (p *causingPorts) Handled(rec record.Record) { p.seq = rec.Seq + 1 }
 
 // withCauses gives an observer a cause for every event.
 type withCauses struct{ controller.DecisionObserver }
 
-func (o withCauses) Handled(rec controller.Record) {
+func (o withCauses) Handled(rec record.Record) {
 	if rec.Cause == nil {
 		rec.Cause = processCause(rec.Event)
 	}

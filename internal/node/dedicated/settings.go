@@ -11,6 +11,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
@@ -36,13 +37,13 @@ type adoption struct {
 	heard      bool // a broker has reported its settings, or none will
 	sawProcess bool // a registration was not written by hand
 
-	files      map[kafka.BrokerID]controller.BrokerFile // see updateFiles
-	wasUnclean bool                                     // see reportUnclean
+	files      map[kafka.BrokerID]settings.BrokerFile // see updateFiles
+	wasUnclean bool                                   // see reportUnclean
 }
 
 func newAdoption(o controller.Options, given map[string]string, say func(string, logrus.Level, string, string)) adoption {
 	return adoption{given: given, say: say, chosen: clearanceOf(o), adopted: map[string]string{},
-		files: map[kafka.BrokerID]controller.BrokerFile{}}
+		files: map[kafka.BrokerID]settings.BrokerFile{}}
 }
 
 func clearanceOf(o controller.Options) controller.Clearance {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -26,7 +26,7 @@ func (a *adoption) updateFiles(brokers []brokerFacts) {
 		if !known {
 			unclean = a.chosen.UncleanElection
 		}
-		a.files[b.ID] = controller.BrokerFile{Broker: b.ID, Epoch: b.Epoch, Unclean: unclean, Fixed: b.settings[allStatic] != ""}
+		a.files[b.ID] = settings.BrokerFile{Broker: b.ID, Epoch: b.Epoch, Unclean: unclean, Fixed: b.settings[allStatic] != ""}
 	}
 	a.chosen.BrokerFiles = nil
 	for _, id := range slices.Sorted(maps.Keys(a.files)) {

@@ -32,7 +32,7 @@ type Step struct {
 	Partition int32          `json:"partition"`
 	Broker    kafka.BrokerID `json:"broker"`
 	Kind
-	Order int `json:"-"` // as in controller.Transition
+	Order int `json:"-"` // as in record.Transition
 }
 
 // Name returns the partition.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/internal/tests/sampling"
@@ -89,8 +90,8 @@ func playTypo(t *testing.T, seed int64) string {
 	return r.name + ": " + end
 }
 
-func hasReason(answers []controller.Problem) bool {
-	return slices.ContainsFunc(answers, func(p controller.Problem) bool { return !p.Ended })
+func hasReason(answers []problem.Problem) bool {
+	return slices.ContainsFunc(answers, func(p problem.Problem) bool { return !p.Ended })
 }
 
 type write struct{ path, data string }

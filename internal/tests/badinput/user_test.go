@@ -10,6 +10,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
@@ -118,7 +119,7 @@ func (u *user) remove(path string) {
 }
 
 // answers returns the problems that the timeline has gained since the last call.
-func (u *user) answers() (all []controller.Problem) {
+func (u *user) answers() (all []problem.Problem) {
 	var kept []*timeline.Kept
 	kept, u.read = u.ring.After(u.read, math.MaxInt)
 	for _, k := range kept {

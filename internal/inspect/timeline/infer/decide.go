@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -14,7 +14,7 @@ import (
 )
 
 // Decide infers the reason for a write that has not been applied yet. It returns false unless w is a valid partition state.
-func (c *Cluster) Decide(w Write) (d controller.Decision, why Trigger, ok bool) {
+func (c *Cluster) Decide(w Write) (d record.Decision, why Trigger, ok bool) {
 	tp, ok := zkpaths.ParsePartitionStatePath(w.Path)
 	if !ok {
 		return d, why, false
@@ -24,16 +24,16 @@ func (c *Cluster) Decide(w Write) (d controller.Decision, why Trigger, ok bool) 
 		return d, why, false
 	}
 	if p := c.partition(tp); w.Op != Create && p.state != nil && p.state.ZKVersion != w.Version-1 { // a snapshot may be ahead of the log's start
-		return controller.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after, Cause: timeline.Seen}, why, true
+		return record.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after, Cause: timeline.Seen}, why, true
 	}
 	d, why = c.DecideState(tp, after, w)
 	return d, why, true
 }
 
 // DecideState is Decide for a decoded state, which may be several versions ahead of the last one.
-func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w Write) (d controller.Decision, why Trigger) {
+func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w Write) (d record.Decision, why Trigger) {
 	p := c.partition(tp)
-	d = controller.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after}
+	d = record.Decision{Topic: tp.Topic, Partition: tp.Partition, Replicas: p.Replicas, After: after}
 	switch {
 	case w.Op == Create:
 		d.Cause = "new"
@@ -71,7 +71,7 @@ func unclean(before, after kafka.Leadership) bool {
 }
 
 // removed returns the replicas that a decision took out of service, or just the leader if it is one of them.
-func removed(d *controller.Decision) []kafka.BrokerID {
+func removed(d *record.Decision) []kafka.BrokerID {
 	ids := kafka.Without(d.Before.ISR, d.After.ISR)
 	if old := d.Before.Leader; old >= 0 && (d.After.Leader < 0 || slices.Contains(ids, old)) {
 		return []kafka.BrokerID{old} // the last member of an ISR stays in it
@@ -80,7 +80,7 @@ func removed(d *controller.Decision) []kafka.BrokerID {
 }
 
 // infer returns the likely cause of a new leader epoch, or a zero trigger.
-func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *controller.Decision, now Stamp) (Trigger, statemachine.Strategy) {
+func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *record.Decision, now Stamp) (Trigger, statemachine.Strategy) {
 	if why, ok := c.deleting[tp.Topic]; ok && !p.Reassigning() {
 		return why, statemachine.OfflineElection
 	}
@@ -130,7 +130,7 @@ func (t Trigger) justBefore(now Stamp) bool {
 func (b broker) hasFailedDir() bool { return b.dirFailed.At.Zxid > b.joined.At.Zxid }
 
 // failure returns how a broker has failed, if that explains why it loses a replica now.
-func (c *Cluster) failure(id kafka.BrokerID, p *partition, d *controller.Decision, now Stamp) (Trigger, bool) {
+func (c *Cluster) failure(id kafka.BrokerID, p *partition, d *record.Decision, now Stamp) (Trigger, bool) {
 	switch b := c.brokers[id]; {
 	case !b.registered:
 		return cmp.Or(b.left, Trigger{Event: events.BrokerChange{}.Name(), Text: fmt.Sprintf("broker %d was not registered", id)}), true
@@ -144,7 +144,7 @@ func (c *Cluster) failure(id kafka.BrokerID, p *partition, d *controller.Decisio
 }
 
 // revival returns why a partition without a leader got one: the latest event that can have that effect.
-func (c *Cluster) revival(p *partition, d *controller.Decision, now Stamp) Trigger {
+func (c *Cluster) revival(p *partition, d *record.Decision, now Stamp) Trigger {
 	joined := c.brokers[d.After.Leader].joined
 	candidates := []Trigger{joined, c.Elected}
 	if d.Unclean {

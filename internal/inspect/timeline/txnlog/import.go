@@ -11,12 +11,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/eventlog"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline/infer"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/protocol/zkwire"
+	"github.com/zkcontroller/zkcontroller/internal/rules/cause"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
@@ -154,7 +155,7 @@ func (m *importer) add(parts []part, w infer.Write) []part {
 	if id, ok := zkpaths.ParseBrokerPath(w.Path); ok {
 		p.brokers = append(p.brokers, id)
 	}
-	row := controller.RecordedWrite{Op: w.Op, Path: w.Path, Expect: zkpaths.AnyVersion, Code: zkpaths.OK.String(), Version: w.Version}
+	row := record.RecordedWrite{Op: w.Op, Path: w.Path, Expect: zkpaths.AnyVersion, Code: zkpaths.OK.String(), Version: w.Version}
 	if data, _ := zkmeta.Redact(w.Path, w.Data); data != nil && !zkmeta.Foreign(w.Path) {
 		row.Data = new(string(data))
 	}
@@ -171,7 +172,7 @@ func (m *importer) emit(p *part, txn *zkwire.Txn) error {
 		p.Record.Event = "SessionEnd"
 	}
 	if p.why.Text != "" {
-		p.Cause, p.Txn.Because = &controller.Cause{Notice: p.why.Notice, Path: p.why.Path, Inferred: true}, p.why.Text
+		p.Cause, p.Txn.Because = &cause.Cause{Notice: p.why.Notice, Path: p.why.Path, Inferred: true}, p.why.Text
 	}
 	if p.why.At.Millis > 0 {
 		p.Txn.Because += fmt.Sprintf(" %v earlier", time.Duration(max(txn.Time-p.why.At.Millis, 0))*time.Millisecond)
