@@ -74,8 +74,6 @@ type Options struct {
 	Witnesses witness.Brokers
 	// Disks turns the guard against lost disks on (package lostdisks).
 	Disks diskguard.Disks
-	// Front is needed if the queue that New gets is a wrapper.
-	Front queueFront
 }
 
 // WithDefaults returns the options that are in force for a controller that is given o.

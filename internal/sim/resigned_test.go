@@ -24,7 +24,6 @@ var outlivesTerm = map[string]string{
 	"stateLog.observer":          "given",
 	"queue":                      "given",
 	"log":                        "given",
-	"front":                      "given",
 	"recorder":                   "the history of the process",
 	"problems.events":            "counts the events of the process",
 	"stats":                      "the counters of the process",

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/controller"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/record"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -30,10 +31,12 @@ func (p *causingPorts) After(d time.Duration, ev events.Event) func() {
 	return p.timers.After(d, cause.Wrap(ev, cause.Cause{Timer: d.String(), SetBy: p.seq}))
 }
 
-func (p *causingPorts) Put(ev events.Event) { p.queue.Put(p.Wrap(ev)) }
+func (p *causingPorts) Put(ev events.Event) { p.queue.Put(p.wrap(ev)) }
 
-// Wrap marks an event that the controller queues for itself.
-func (p *causingPorts) Wrap(ev events.Event) events.Event {
+func (p *causingPorts) PutFirst(evs []events.Event) { p.queue.PutFirst(slicesx.Map(evs, p.wrap)) }
+
+// wrap marks an event that the controller queues for itself.
+func (p *causingPorts) wrap(ev events.Event) events.Event {
 	return cause.Wrap(ev, cause.Cause{Own: true, SetBy: p.seq})
 }
 
