@@ -53,7 +53,7 @@ import (
 //  3. The old leader answers, which processLeaderAndISRResponseReceived counts. After each event, FlushIfDue (flush.go)
 //     checks for that, and calls writeTargets for B6, B5 and B7.
 //  4. The brokers of the old replicas answer B5, which removes the note. Like all answers to a StopReplica, theirs
-//     reach OnStopReplicaResponse in controller/internal/deletion/manager.go.
+//     reach processTopicDeletionStopReplicaResponseReceived, which calls Owed.Confirm.
 //
 // Kafka deletes the old replicas (B5) before it writes the target (B6). But B6 is the point of no return. Before it, any
 // controller finds the move in ZooKeeper, tells all its replicas who leads, and does B again. After it, Kafka's

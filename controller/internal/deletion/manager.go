@@ -41,7 +41,6 @@ type Deps struct {
 	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	Reassignments         *reassign.Manager
 	LateWrites            *pending.Ledger
-	Owed                  *pending.Owed
 	Edits                 *edits.Topics
 	Damage                *problem.Damage
 
@@ -147,10 +146,6 @@ func (m *Manager) onTopicDeletion(ctx context.Context, names []string) error {
 // OnStopReplicaResponse learns which replicas are deleted. After an error of the
 // whole request they wait for their broker's next registration, as in Kafka (spec/controller.md §6.6).
 func (m *Manager) OnStopReplicaResponse(ctx context.Context, e events.StopReplicaResponse) error {
-	if e.Error != kafka.NoError {
-		m.Explain.Refusal(e.Broker, "a StopReplica", e.Error, nil)
-	}
-	m.Owed.Confirm(e) // the replicas that a reassignment has removed; no failover creates those again
 	if m.isOutdated(e) {
 		return nil
 	}
