@@ -58,9 +58,9 @@ type Options struct {
 	Rand func(n int) int      // returns a number in [0,n) for placing replicas; nil is random
 	UUID func() kafka.TopicID // returns a new topic id; nil is random
 
-	// Unguarded reassigns as Kafka's controller does, and so may remove the last in-sync replica
+	// UnsafeReassignments reassigns as Kafka's controller does, and so may remove the last in-sync replica
 	// (docs/differences.md). Tests set it to show that advice is safe under both controllers.
-	Unguarded bool
+	UnsafeReassignments bool
 	// TakeOverWait is how long TakeOver waits at most for a quiet moment of Kafka's controller.
 	TakeOverWait time.Duration
 	// Dedicated means that the controller runs in no broker, and so follows the settings of all (package dynconfig).
@@ -96,30 +96,30 @@ func (o Options) WithDefaults() Options {
 // initialSettings returns the settings with which a controller starts. It does not keep its Options.
 func (o *Options) initialSettings() *settings.Settings {
 	return &settings.Settings{
-		ID:                 o.ID,
-		Self:               o.Self,
-		ControlListener:    o.ControlListener,
-		Principal:          o.Principal,
-		Register:           o.Register,
-		KafkaOrder:         o.KafkaOrder,
-		DeletionLinger:     o.DeletionLinger,
-		Preflight:          o.Preflight,
-		Version:            o.Version,
-		UncleanElection:    o.UncleanElection,
-		DeleteTopics:       o.DeleteTopics,
-		AutoRebalance:      o.AutoRebalance,
-		ImbalancePercent:   o.ImbalancePercent,
-		ImbalanceCheck:     o.ImbalanceCheck,
-		DefaultPartitions:  o.DefaultPartitions,
-		DefaultReplication: o.DefaultReplication,
-		TieredStorage:      o.TieredStorage,
-		Now:                o.Now,
-		Rand:               o.Rand,
-		UUID:               o.UUID,
-		WallClock:          o.Now,
-		Dedicated:          o.Dedicated,
-		UncleanGiven:       o.UncleanGiven,
-		GuardsDisks:        o.Disks != nil,
-		Unguarded:          o.Unguarded,
+		ID:                  o.ID,
+		Self:                o.Self,
+		ControlListener:     o.ControlListener,
+		Principal:           o.Principal,
+		Register:            o.Register,
+		KafkaOrder:          o.KafkaOrder,
+		DeletionLinger:      o.DeletionLinger,
+		Preflight:           o.Preflight,
+		Version:             o.Version,
+		UncleanElection:     o.UncleanElection,
+		DeleteTopics:        o.DeleteTopics,
+		AutoRebalance:       o.AutoRebalance,
+		ImbalancePercent:    o.ImbalancePercent,
+		ImbalanceCheck:      o.ImbalanceCheck,
+		DefaultPartitions:   o.DefaultPartitions,
+		DefaultReplication:  o.DefaultReplication,
+		TieredStorage:       o.TieredStorage,
+		Now:                 o.Now,
+		Rand:                o.Rand,
+		UUID:                o.UUID,
+		WallClock:           o.Now,
+		Dedicated:           o.Dedicated,
+		UncleanGiven:        o.UncleanGiven,
+		GuardsDisks:         o.Disks != nil,
+		UnsafeReassignments: o.UnsafeReassignments,
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/tests/scenario"
 )
 
-// With Unguarded, the controller reassigns as Kafka does.
+// With UnsafeReassignments, the controller reassigns as Kafka does.
 func TestUnguardedMoves(t *testing.T) {
 	const (
 		plan        = "/admin/reassign_partitions"
@@ -29,7 +29,7 @@ func TestUnguardedMoves(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.World().Options.Unguarded = true
+			s.World().Options.UnsafeReassignments = true
 			out, err := s.Play(strings.ReplaceAll("elect 1; "+c.script, "; ", "\n"))
 			if err != nil {
 				t.Fatal(err)

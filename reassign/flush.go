@@ -24,7 +24,7 @@ func (rm *Manager) MakeFlushDue() {
 func (rm *Manager) FlushIfDue(ctx context.Context) error {
 	due := rm.flushNow || !rm.manyMoves || !rm.Demotions.AnyUnanswered()
 	rm.flushNow = false
-	if rm.LateWrites.Empty() {
+	if rm.Ledger.Empty() {
 		return nil
 	}
 	if !due {
@@ -41,7 +41,7 @@ func (rm *Manager) FlushIfDue(ctx context.Context) error {
 	}
 	if wait := rm.pause.Sub(now); wait > 0 {
 		rm.Timers.Schedule(wait, flushTopics{})
-	} else if wait, ok := rm.Demotions.NextDeadline(now); ok && rm.LateWrites.AnyPending() {
+	} else if wait, ok := rm.Demotions.NextDeadline(now); ok && rm.Ledger.AnyPending() {
 		rm.Timers.Schedule(wait, flushTopics{})
 	}
 	return err
@@ -50,7 +50,7 @@ func (rm *Manager) FlushIfDue(ctx context.Context) error {
 // Flush finishes all moves that wait for no old leader.
 func (rm *Manager) Flush(ctx context.Context, now time.Time) error {
 	rm.Timers.Cancel(flushTopics{})
-	release := rm.LateWrites.PlanRelease(now)
+	release := rm.Ledger.PlanRelease(now)
 	err := rm.noteDeletions(ctx, release.ToNote)
 	if err == nil {
 		release.Commit()
@@ -77,10 +77,10 @@ func (rm *Manager) retryTopic(topic string, why error) {
 // removeEntries takes exactly the completed entries out of the admin znode
 // (B7); those that the topic znode does not show yet wait.
 func (rm *Manager) removeEntries(ctx context.Context) error {
-	written := rm.LateWrites.WrittenTargets()
+	written := rm.Ledger.WrittenTargets()
 	noZnode := rm.planCzxid == 0 && !rm.Settings.KafkaOrder // a new one causes an event
 	if len(written) == 0 || noZnode {
-		rm.LateWrites.EntriesRemoved(written)
+		rm.Ledger.EntriesRemoved(written)
 		return nil
 	}
 	tooLarge, err := rm.maybeRemoveFromZkReassignment(ctx, func(e zkpaths.Reassignment) bool {
@@ -92,12 +92,12 @@ func (rm *Manager) removeEntries(ctx context.Context) error {
 	if tooLarge { // they go together with later ones, when the rest fits
 		rm.pauseAfterFailure()
 	} else if err == nil {
-		rm.LateWrites.EntriesRemoved(written)
+		rm.Ledger.EntriesRemoved(written)
 	}
 	return err
 }
 
 // DeleteLeavingReplicas is B5 for a topic whose own deletion starts, so that nothing needs to wait.
 func (rm *Manager) DeleteLeavingReplicas(topic string) {
-	rm.sendDeletions(rm.LateWrites.TakeAllDeletions(topic))
+	rm.sendDeletions(rm.Ledger.TakeAllDeletions(topic))
 }

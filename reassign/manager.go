@@ -47,7 +47,7 @@ type Deps struct {
 	PartitionStateMachine *statemachine.PartitionStateMachine
 	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	TopicNodes            *topicnodes.Store
-	LateWrites            *pending.Ledger
+	Ledger                *pending.Ledger
 	Owed                  *pending.Owed
 	Demotions             *pending.Demotions
 	Outage                *witness.Outage

@@ -160,7 +160,7 @@ func (rm *Manager) writeAssignments(ctx context.Context, moves []Move) (failed m
 func (rm *Manager) setAssignment(m Move) {
 	rm.Recorder.ReassignmentStored(m.Partition, m.Want)
 	m.Partition.Assignment = m.Want
-	rm.LateWrites.Supersede(m.Partition)
+	rm.Ledger.Supersede(m.Partition)
 	rm.clearSetAsideReport(m.Partition)
 	fields := problem.Fields(m.Partition.TopicPartition)
 	fields["replicas"], fields["adding"], fields["removing"] = m.Want.Replicas, m.Want.Adding, m.Want.Removing
@@ -169,7 +169,7 @@ func (rm *Manager) setAssignment(m Move) {
 
 // removeUnneeded is U3.
 func (rm *Manager) removeUnneeded(ctx context.Context, rs []statemachine.Replica) error {
-	rm.LateWrites.MarkPartitionsPending(rs)
+	rm.Ledger.MarkPartitionsPending(rs)
 	rs, err := rm.fenceLeaders(ctx, rs)
 	if err != nil {
 		return err
@@ -216,7 +216,7 @@ func (rm *Manager) endMoves(ctx context.Context, ps []*statemachine.Partition) e
 				continue // B3 has failed, so it keeps waiting
 			}
 			rm.State.SetMoving(p.TopicPartition, false)
-			rm.LateWrites.MoveEnded(p, before[i])
+			rm.Ledger.MoveEnded(p, before[i])
 			rm.Explain.ReviewEndedMove(p.TopicPartition.Topic)
 			rm.Recorder.ReassignmentCompleted(p)
 		}
@@ -298,7 +298,7 @@ func (rm *Manager) removeReplicas(ctx context.Context, rs []statemachine.Replica
 		return err
 	}
 	for _, r := range rs {
-		rm.LateWrites.MarkLeaving(r)
+		rm.Ledger.MarkLeaving(r)
 	}
 	states := []statemachine.ReplicaState{
 		statemachine.ReplicaDeletionStarted,
@@ -325,7 +325,7 @@ func (rm *Manager) writeTargets(ctx context.Context, topics []*statemachine.Topi
 			continue
 		}
 		rm.Damage.Unblock(zkpaths.TopicPath(t.Name), endOfMoves)
-		rm.sendDeletions(rm.LateWrites.TopicWritten(t.Name)) // B5
+		rm.sendDeletions(rm.Ledger.TopicWritten(t.Name)) // B5
 	}
 	rm.Outbox.SendUnlessMerging()
 	return rm.removeEntries(ctx) // B7

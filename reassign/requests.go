@@ -59,7 +59,7 @@ func rowError(err error) events.RowError {
 
 // ListReassignments answers from memory. A move is in progress until its topic znode may be written.
 func (rm *Manager) ListReassignments(e events.ListReassignments) {
-	tps, ending := e.Partitions, rm.LateWrites.EndingMoves()
+	tps, ending := e.Partitions, rm.Ledger.EndingMoves()
 	if e.All {
 		tps = slices.AppendSeq(rm.State.MovingPartitions(), maps.Keys(ending))
 		tps = slices.AppendSeq(tps, maps.Keys(rm.setAside))

@@ -16,10 +16,10 @@ import (
 // The checks and steps that keep a reassignment from losing records where Kafka's controller can lose them
 // (docs/differences.md).
 
-// unlessWaived passes on a decision about a move. With Unguarded, it drops a refusal that Kafka does
+// unlessWaived passes on a decision about a move. With UnsafeReassignments, it drops a refusal that Kafka does
 // not make.
 func (rm *Manager) unlessWaived(m Move, refusal error) (Move, error) {
-	if rm.Settings.Unguarded && m.Partition != nil {
+	if rm.Settings.UnsafeReassignments && m.Partition != nil {
 		return m, nil
 	}
 	return m, refusal
@@ -34,7 +34,7 @@ func (rm *Manager) isReassignmentComplete(p *statemachine.Partition, a kafka.Rep
 	if !rm.allowsEnd(p, a) {
 		return false
 	}
-	if rm.Settings.Unguarded {
+	if rm.Settings.UnsafeReassignments {
 		return reassignment.Complete(a, zk.ISR)
 	}
 	return Ready(rm.State, p, a, zk)
@@ -42,7 +42,7 @@ func (rm *Manager) isReassignmentComplete(p *statemachine.Partition, a kafka.Rep
 
 // makeSafe precedes U1. It returns the moves that may be stored, and puts the others into refused.
 func (rm *Manager) makeSafe(ctx context.Context, moves []Move, refused map[kafka.TopicPartition]error) ([]Move, error) {
-	if rm.Settings.Unguarded {
+	if rm.Settings.UnsafeReassignments {
 		return moves, nil
 	}
 	if err := rm.dropStaleMembers(ctx, moves, refused); err != nil {

@@ -183,7 +183,7 @@ func startedPlan(byAnotherClient bool) outcome.Result {
 // checkEntries returns the moves that entries ask for, and the partitions whose entries are invalid.
 func (rm *Manager) checkEntries(entries []zkpaths.Reassignment) (moves []Move, invalid []kafka.TopicPartition) {
 	for _, e := range entries {
-		if reassignment.CheckTarget(e.Replicas) == nil && rm.LateWrites.Completed(e) {
+		if reassignment.CheckTarget(e.Replicas) == nil && rm.Ledger.Completed(e) {
 			continue // the entry is removed with the last write of the topic znode
 		}
 		switch m, refusal := rm.unlessWaived(FromZnode(rm.State, rm.Settings.Version, e.Partition, e.Replicas)); {

@@ -91,8 +91,8 @@ func newFingerprinter() *fingerprinter {
 		f.setRule(sinceZKVersion, t, "ZKVersion")
 	}
 	f.setRule(sinceLeaderEpoch, reflect.TypeFor[control.StopPartition](), "LeaderEpoch")
-	f.setRule(sinceLeaderEpoch, structAt(term, "lateWrites", "topics", "leaving"), "leaderEpoch")
-	f.setRule(sinceLeaderEpoch, structAt(term, "lateWrites", "Owed", "notes", "replicas"), "leaderEpoch")
+	f.setRule(sinceLeaderEpoch, structAt(term, "ledger", "topics", "leaving"), "leaderEpoch")
+	f.setRule(sinceLeaderEpoch, structAt(term, "ledger", "Owed", "notes", "replicas"), "leaderEpoch")
 	for _, t := range []reflect.Type{reflect.TypeFor[kafka.Leadership](), reflect.TypeFor[control.Header](), hosted, broker} {
 		f.setRule(sinceControllerEpoch, t, "ControllerEpoch")
 	}

@@ -40,7 +40,7 @@ type Deps struct {
 	PartitionStateMachine *statemachine.PartitionStateMachine
 	ReplicaStateMachine   *statemachine.ReplicaStateMachine
 	Reassignments         *reassign.Manager
-	LateWrites            *pending.Ledger
+	Ledger                *pending.Ledger
 	Edits                 *edits.Topics
 	Damage                *problem.Damage
 
@@ -278,7 +278,7 @@ func (m *Manager) ForgetTopic(name string) {
 	m.Explain.TopicGone(name)
 	m.Edits.ForgetCreation(m.State.Topic(name))
 	m.PartitionStateMachine.ForgetStates(name)
-	m.LateWrites.ForgetTopic(name)
+	m.Ledger.ForgetTopic(name)
 	m.deletionWait.Forget(name)
 	for _, path := range []string{zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} {
 		m.Damage.ForgetTree(path)

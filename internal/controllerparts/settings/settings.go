@@ -10,18 +10,18 @@ import (
 
 // Settings begin as controller.Options, which describes most fields. After that, only a Clearance and SetTap change them.
 type Settings struct {
-	ID              kafka.BrokerID
-	Self            *kafka.Broker
-	ControlListener string
-	Principal       string
-	Register        bool
-	Dedicated       bool
-	GuardsDisks     bool
-	UncleanGiven    bool
-	KafkaOrder      bool
-	DeletionLinger  time.Duration
-	Preflight       func()
-	Unguarded       bool
+	ID                  kafka.BrokerID
+	Self                *kafka.Broker
+	ControlListener     string
+	Principal           string
+	Register            bool
+	Dedicated           bool
+	GuardsDisks         bool
+	UncleanGiven        bool
+	KafkaOrder          bool
+	DeletionLinger      time.Duration
+	Preflight           func()
+	UnsafeReassignments bool
 
 	// A Clearance replaces these.
 	Version            kafka.ProtocolVersion

@@ -33,13 +33,13 @@ type Store struct {
 
 // Deps is all that the Store can reach.
 type Deps struct {
-	Settings   *settings.Settings
-	State      *statemachine.Context
-	Queue      interface{ Put(events.Event) }
-	ZKClient   *zkclient.Client
-	LateWrites *pending.Ledger
-	Edits      *edits.Topics
-	Damage     *problem.Damage
+	Settings *settings.Settings
+	State    *statemachine.Context
+	Queue    interface{ Put(events.Event) }
+	ZKClient *zkclient.Client
+	Ledger   *pending.Ledger
+	Edits    *edits.Topics
+	Damage   *problem.Damage
 
 	explain.Reporters
 }
@@ -187,7 +187,7 @@ func (s *Store) Encode(t *statemachine.Topic, assignment func(*statemachine.Part
 	parts := t.Partitions()
 	node.Partitions = make([]zkpaths.PartitionAssignment, 0, len(parts)+len(extra))
 	for _, p := range parts {
-		stored := s.Settings.Policy().Stored(s.LateWrites.WithLeavingReplicas(p.TopicPartition, assignment(p)))
+		stored := s.Settings.Policy().Stored(s.Ledger.WithLeavingReplicas(p.TopicPartition, assignment(p)))
 		node.Partitions = append(node.Partitions, zkpaths.PartitionAssignment{Partition: p.Partition, ReplicaAssignment: stored})
 	}
 	node.Partitions = append(node.Partitions, extra...)
@@ -287,5 +287,5 @@ func (s *Store) rereadTopics(ctx context.Context, topics []*statemachine.Topic, 
 
 // CompareTopic compares a topic znode that another client has written with memory.
 func (s *Store) CompareTopic(t *statemachine.Topic, node zkpaths.Topic) edits.Diff {
-	return s.Edits.Compare(t, node, s.Settings.Policy(), s.LateWrites.IsPending)
+	return s.Edits.Compare(t, node, s.Settings.Policy(), s.Ledger.IsPending)
 }
