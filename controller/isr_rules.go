@@ -15,7 +15,8 @@ import (
 // a leader of 2.7 to 3.0 never changes that ISR again in its leader epoch. So a broker that is not live is left out
 // instead, and the caller raises the leader epoch (see leavesOut). To admit it, as Kafka 2.8 does, would lose records if
 // it came back with an empty disk and were elected.
-func alterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition, row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
+func alterISR(c *statemachine.Context, p *statemachine.Partition, r events.AlterPartition,
+	row events.AlterPartitionRow) (next *kafka.Leadership, code kafka.ErrorCode) {
 	recovery := kafka.LeaderRecoveryState(row.Recovery)
 	isIneligible := func(id kafka.BrokerID) bool {
 		mayStay := r.Version == 0 && slices.Contains(p.ISR, id) // such as a leader in its controlled shutdown

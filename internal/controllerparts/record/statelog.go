@@ -40,7 +40,8 @@ type StateChangeLogger struct {
 }
 
 // NewStateChangeLogger returns the two logs of a controller.
-func NewStateChangeLogger(state *statemachine.Context, log logrus.FieldLogger, repeats *logging.Repeats, rec *Recorder, observer TransitionObserver) (*StateChangeLogger, *LeaderLog) {
+func NewStateChangeLogger(state *statemachine.Context, log logrus.FieldLogger, repeats *logging.Repeats, rec *Recorder,
+	observer TransitionObserver) (*StateChangeLogger, *LeaderLog) {
 	leaders := &LeaderLog{state: state, log: log}
 	return &StateChangeLogger{state: state, log: log, repeats: repeats, rec: rec, leaderLog: leaders, observer: observer}, leaders
 }
