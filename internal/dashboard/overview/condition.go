@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/health"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -74,9 +75,36 @@ func (s *Summary) lastInSync(id kafka.BrokerID, condition Condition, isr []kafka
 	return condition == Leaderless && slices.Contains(isr, id) && !slices.ContainsFunc(isr, func(id kafka.BrokerID) bool { return !s.down(id) })
 }
 
-// conditionOf judges one partition.
-func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) Condition {
-	switch facts := s.znodes.Facts(s.settings(c, p.Leader()), t, p); {
+// conditionSet has a bit for each condition.
+type conditionSet uint8
+
+func (set conditionSet) has(c Condition) bool { return set&(1<<c) != 0 }
+
+func (set *conditionSet) addIf(c Condition, applies bool) {
+	if applies {
+		*set |= 1 << c
+	}
+}
+
+// judge returns the condition under which a partition is shown and counted, and all those by which a filter finds it.
+// The filters select what those of "topics describe" and "reassign list" do. So a partition without a leader is also
+// below its minimum ISR, and a reassignment counts from its request on.
+func (s *Summary) judge(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition) (shown Condition, all conditionSet) {
+	facts := s.znodes.Facts(s.settings(c, p.Leader()), t, p)
+	shown = s.conditionOf(c, t, p, facts)
+	_, requested := s.znodes.Requested[kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}]
+	all.addIf(shown, true)
+	all.addIf(Deleting, t.Deleting)
+	all.addIf(Moving, facts.Assignment.Reassigning() || requested)
+	all.addIf(UnderReplicated, len(facts.Missing) > 0)
+	all.addIf(UnderMinISR, facts.Leaderless || facts.Shortfall > 0)
+	all.addIf(Leaderless, facts.Leaderless)
+	return shown, all
+}
+
+// conditionOf returns the worst condition of a partition, unless its deletion explains that.
+func (s *Summary) conditionOf(c *zkmeta.Cluster, t *zkmeta.Topic, p *zkmeta.Partition, facts health.Facts) Condition {
+	switch {
 	case p.State.Status == zkmeta.Unusable, p.State.Status == zkmeta.Unread:
 		return Unreadable
 	case t.Deleting && !facts.Assignment.Reassigning(): // a deletion waits for the move

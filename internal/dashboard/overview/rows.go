@@ -40,8 +40,8 @@ type Query struct {
 	Filter      string // part of the name, such as "ders-1"; case is ignored
 	Topic       string
 	Broker      *kafka.BrokerID // it has a replica
-	Condition   *Condition
-	NoInternal  bool // see report.Internal
+	Condition   *Condition      // it need not be the one that is shown
+	NoInternal  bool            // see report.Internal
 	UnwellFirst bool
 	After       Cursor
 	Limit       int
@@ -146,12 +146,11 @@ func (s *Summary) Rows(c *zkmeta.Cluster, q Query) Page {
 }
 
 func (s *Summary) matching(c *zkmeta.Cluster, q Query, found func(place)) {
-	filter, each := []byte(strings.ToLower(q.Filter)), s.each
+	filter := []byte(strings.ToLower(q.Filter))
 	var name []byte
 	for i := range c.Topics {
 		t := &c.Topics[i]
-		own := each[:len(t.Partitions)]
-		each = each[len(own):]
+		own, sets := s.ofTopic(c, i), s.sets[s.starts[i]:]
 		otherTopic := q.Topic != "" && q.Topic != t.Name
 		if otherTopic || q.NoInternal && report.Internal(t.Name) {
 			continue
@@ -162,7 +161,7 @@ func (s *Summary) matching(c *zkmeta.Cluster, q Query, found func(place)) {
 			p := &t.Partitions[j]
 			named := whole || bytes.Contains(strconv.AppendInt(name, int64(p.Partition), 10), filter)
 			onBroker := q.Broker == nil || slices.Contains(p.Replicas, *q.Broker)
-			inCondition := q.Condition == nil || own[j] == *q.Condition
+			inCondition := q.Condition == nil || sets[j].has(*q.Condition)
 			if named && onBroker && inCondition {
 				found(place{t, p, own[j]})
 			}
@@ -177,7 +176,8 @@ func (s *Summary) Row(c *zkmeta.Cluster, tp kafka.TopicPartition) (Row, bool) {
 		return Row{}, false
 	}
 	t := c.Topic(tp.Topic)
-	return s.rowOf(c, place{t, p, s.conditionOf(c, t, p)}), true
+	condition, _ := s.judge(c, t, p)
+	return s.rowOf(c, place{t, p, condition}), true
 }
 
 // Nth returns the partition that has the given index in its topic or, if topic is "", in Summary.Each.

@@ -22,12 +22,13 @@ type Summary struct {
 	Brokers    []Broker       `json:"brokers"` // registered ones, and those that only have replicas
 	Topics     int            `json:"topics"`
 	Partitions int            `json:"partitions"`
-	Conditions map[string]int `json:"conditions"` // the number of partitions in each
+	Conditions map[string]int `json:"conditions"` // the number of partitions that are shown under each
 
 	counts       [conditions]int
-	each         []Condition // in the order of the cluster's topics and partitions
-	internal     int         // partitions of internal topics
-	starts       []int       // where each topic begins in each
+	each         []Condition    // in the order of the cluster's topics and partitions
+	sets         []conditionSet // in the same order
+	internal     int            // partitions of internal topics
+	starts       []int          // where each topic begins in each
 	index        map[kafka.BrokerID]int
 	znodes       *zkhealth.Cluster
 	files        map[kafka.BrokerID]map[string]string // the known keys of the brokers' files
@@ -133,8 +134,8 @@ func (s *Summary) count(c *zkmeta.Cluster, t *zkmeta.Topic) {
 				b.OutOfSync++
 			}
 		}
-		condition := s.conditionOf(c, t, p)
-		s.each = append(s.each, condition)
+		condition, all := s.judge(c, t, p)
+		s.each, s.sets = append(s.each, condition), append(s.sets, all)
 		s.counts[condition]++
 		for _, id := range p.Replicas {
 			if s.lastInSync(id, condition, p.State.Payload.ISR) {
