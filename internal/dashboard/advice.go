@@ -10,6 +10,8 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -66,11 +68,10 @@ func (s *Server) findingsFor(q *request, seemsWell bool) []report.Finding {
 	return s.awaitFindings(q.Context(), patience)
 }
 
-// advice returns the findings that are about any of the names. Without names, it returns all.
-func (q *request) advice(all []report.Finding, names ...string) adviceView {
-	concern := func(f report.Finding) bool { return len(names) == 0 || len(named(f, names)) > 0 }
-	v := adviceView{links: q.links, Earlier: othersBefore(all, concern)}
-	own, limit, ofAKind := slicesx.Filter(all, concern), mostFindings, mostFindings
+// advice returns the findings that are about a subject.
+func (q *request) advice(all []report.Finding, about subject) adviceView {
+	v := adviceView{links: q.links, Earlier: othersBefore(all, about.has)}
+	own, limit, ofAKind := slicesx.Filter(all, about.has), mostFindings, mostFindings
 	if q.query.Get("findings") != "all" && len(own) > fewFindings {
 		limit, ofAKind, v.All = fewFindings, fewOfAKind, q.same("findings", "all")
 	}
@@ -86,7 +87,7 @@ func (q *request) advice(all []report.Finding, names ...string) adviceView {
 			hidden = 0
 		}
 		shown[f.Name]++
-		v.Findings = append(v.Findings, newFindingView(f, names))
+		v.Findings = append(v.Findings, newFindingView(f, about.names))
 	}
 	v.More = len(own) - len(v.Findings)
 	return v
@@ -148,13 +149,48 @@ func named(f report.Finding, names []string) []string {
 	})
 }
 
-// namesOf returns the names under which findings are about a partition and its dead brokers. Without a leader only
-// some of these brokers help, and the partition's own finding says which.
-func namesOf(row overview.Row, all []report.Finding) []string {
+// subject is what a page is about. The zero value is the whole cluster.
+type subject struct {
+	names []string // under which findings are about it
+	owns  func(kafka.TopicPartition) bool
+}
+
+// has reports whether a finding is about the subject, or about its entry in a request.
+func (s subject) has(f report.Finding) bool {
+	return len(s.names) == 0 || len(named(f, s.names)) > 0 || slices.ContainsFunc(f.Requested, s.owns)
+}
+
+// topicNames returns the names under which findings are about a topic as a whole.
+func topicNames(name string) []string {
+	return []string{name, zkpaths.TopicPath(name), zkpaths.PartitionsPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)}
+}
+
+// partitionSubject returns a partition with its topic and its dead brokers. Without a leader only some of these
+// brokers help, and the partition's own finding says which.
+func partitionSubject(row overview.Row, all []report.Finding) subject {
 	names := []string{row.Name().String(), zkpaths.PartitionStatePath(row.Name())}
 	hasOwn := slices.ContainsFunc(all, func(f report.Finding) bool { return len(named(f, names)) > 0 })
 	if row.Condition != overview.Well && (row.Condition != overview.Leaderless || !hasOwn) {
 		names = append(names, slicesx.Map(slicesx.SortedSet(row.Replicas), humanize.Broker)...)
 	}
-	return names
+	return subject{append(names, topicNames(row.Topic)...), func(tp kafka.TopicPartition) bool { return tp == row.Name() }}
+}
+
+// topicSubject returns a topic with its partitions and their dead brokers.
+func topicSubject(t *zkmeta.Topic, now sight) subject {
+	name := t.Name // t ends with the look
+	names, dead := topicNames(name), map[kafka.BrokerID]bool{}
+	for _, p := range t.Partitions {
+		tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
+		names = append(names, tp.String(), zkpaths.PartitionStatePath(tp))
+		for _, id := range p.Replicas {
+			if now.Down(id) && !dead[id] {
+				dead[id], names = true, append(names, humanize.Broker(id))
+			}
+		}
+	}
+	for _, stray := range t.Strays {
+		names = append(names, zkpaths.PartitionsPath(t.Name)+"/"+stray)
+	}
+	return subject{names, func(tp kafka.TopicPartition) bool { return tp.Topic == name }}
 }

@@ -104,7 +104,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 	v.Name, v.Unresolved = tp, s.unresolved(q, timeline.ScopeOf(tp))
 	if v.Row != nil {
 		findings := s.findingsFor(q, v.Row.Condition == overview.Well)
-		v.Advice = q.advice(findings, namesOf(*v.Row, findings)...).after(v.Unresolved)
+		v.Advice = q.advice(findings, partitionSubject(*v.Row, findings)).after(v.Unresolved)
 		if v.Election = history.Election(v.Row.Leader); v.Row.Mtime > 0 {
 			v.Written = time.UnixMilli(v.Row.Mtime)
 		}

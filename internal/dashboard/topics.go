@@ -6,12 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/history"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
-	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -74,13 +72,13 @@ func noTopic(name string) error { return notFound("there is no topic %s", name) 
 func (s *Server) topicPage(q *request) (*page, error) {
 	name := q.PathValue("name")
 	v, found := topicView{links: q.links}, false
-	names := []string{name, zkpaths.TopicPath(name), zkpaths.TopicConfigPath(name), zkpaths.DeleteTopicPath(name)} // that findings may have for it
+	var about subject
 	err := s.look(q, func(now sight) (err error) {
 		if v.Topic, found = now.Topic(now.cluster, name); !found {
 			return nil
 		}
 		t := now.cluster.Topic(name)
-		v.Settings, names = q.settingsView(t), append(names, partsOf(t, now)...)
+		v.Settings, about = q.settingsView(t), topicSubject(t, now)
 		v.Map, err = s.mapView(q, now, name, pageRows)
 		return err
 	})
@@ -96,24 +94,9 @@ func (s *Server) topicPage(q *request) (*page, error) {
 		v.Dense = new(q.denseGroup(v.Topic))
 	}
 	v.Unresolved = s.unresolved(q, timeline.Scope{Topic: name})
-	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), names...).after(v.Unresolved)
+	v.Advice = q.advice(s.findingsFor(q, v.Condition == overview.Well), about).after(v.Unresolved)
 	v.Timeline = s.recent(q, history.Filter{Scope: timeline.Scope{Topic: name}}, topicLines)
 	return &page{Title: name, Section: "topics", template: "topic", view: v}, nil
-}
-
-// partsOf returns the names under which findings are about a topic's partitions and its dead brokers.
-func partsOf(t *zkmeta.Topic, now sight) (names []string) {
-	dead := map[kafka.BrokerID]bool{}
-	for _, p := range t.Partitions {
-		tp := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}
-		names = append(names, tp.String(), zkpaths.PartitionStatePath(tp))
-		for _, id := range p.Replicas {
-			if now.Down(id) && !dead[id] {
-				dead[id], names = true, append(names, humanize.Broker(id))
-			}
-		}
-	}
-	return names
 }
 
 func (q *request) settingsView(t *zkmeta.Topic) (v settingsView) {

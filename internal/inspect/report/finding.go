@@ -7,6 +7,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/shell"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // Severity says how urgent a finding is.
@@ -49,6 +50,9 @@ type Finding struct {
 	Remedy    []Remedy   `json:"remedy,omitempty"`
 
 	OfPartitions bool `json:"-"` // All names partitions, which text groups by topic
+
+	// Requested has the partitions that the finding is about, if All only names the znode of their request.
+	Requested []kafka.TopicPartition `json:"-"`
 }
 
 // Evidence is a znode that a finding rests on.
