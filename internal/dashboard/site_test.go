@@ -135,7 +135,7 @@ func (s site) awaitMap(want string) {
 // token returns the one that comes with the pages of a dashboard that can act.
 func (s site) token() string {
 	s.t.Helper()
-	for _, input := range s.page("/stories").all("input") {
+	for _, input := range s.page("/actions/write-znode?path=/unwritten").all("input") {
 		if input.attrs["name"] == "token" {
 			return input.attrs["value"]
 		}
