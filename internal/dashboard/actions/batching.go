@@ -77,7 +77,11 @@ func (s stage) rejoin(partition int, after time.Duration) *Plan {
 		if err := ctxtime.Sleep(ctx, after); err != nil {
 			return err
 		}
-		return v.fault(ctx, r)
+		err := v.fault(ctx, r)
+		if err == nil && partition == batchedPartitions-1 {
+			s.paused = kafka.Without(s.paused, []kafka.BrokerID{s.b})
+		}
+		return err
 	}}
 }
 
@@ -90,10 +94,7 @@ func (s stage) rejoinInTurn(from, to int) (plans []*Plan) {
 
 func (s stage) awaitAnnouncement(rejoined int) *Plan {
 	return &Plan{act: func(ctx context.Context, v *session) error {
-		return poll(ctx, func() (bool, error) {
-			w, err := s.look(ctx, v)
-			return err == nil && w.announced(rejoined), err
-		})
+		return s.await(ctx, v, func(w view) bool { return w.announced(rejoined) })
 	}}
 }
 

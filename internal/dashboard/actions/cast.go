@@ -80,18 +80,3 @@ func (v *session) cast(ctx context.Context) ([]kafka.BrokerID, error) {
 	}
 	return healthy[:castSize], err
 }
-
-// checkCast fails if somebody else has stopped one of the story's brokers. Starting it would not restore the plot,
-// since the leader and the ISR may have changed.
-func (s *scene) checkCast(ctx context.Context, v *session) error {
-	for _, id := range kafka.Without([]kafka.BrokerID{s.a, s.b, s.c}, s.killed) {
-		down, err := v.isDown(ctx, id)
-		if err != nil {
-			return err
-		}
-		if down {
-			return fmt.Errorf("broker %d was stopped from outside the story, which needs it; begin again, and the story first gets three healthy brokers", id)
-		}
-	}
-	return nil
-}

@@ -42,12 +42,17 @@ func (r *Runner) Loads() (all []Load) {
 
 // loadOn returns the figures of a topic's load, if it has one.
 func (r *Runner) loadOn(topic string) (Load, bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if p := r.loads[topic]; p != nil {
+	if p := r.producerOn(topic); p != nil {
 		return p.figures(), true
 	}
 	return Load{}, false
+}
+
+// producerOn returns a topic's producer, or nil.
+func (r *Runner) producerOn(topic string) *load {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.loads[topic]
 }
 
 func (v *session) planLoad(ctx context.Context, f *form) (*Plan, error) {

@@ -47,12 +47,17 @@ func (s stage) load(acks string) *Plan {
 		if err := s.await(ctx, v, view.led); err != nil {
 			return err
 		}
-		return p.carryOut(ctx, v)
+		err := p.carryOut(ctx, v)
+		s.producer = v.runner.producerOn(s.tp.Topic)
+		return err
 	}}
 }
 
 func (s *scene) await(ctx context.Context, v *session, there func(view) bool) error {
 	return poll(ctx, func() (bool, error) {
+		if err := s.checkInterference(ctx, v); err != nil {
+			return false, err
+		}
 		w, err := s.look(ctx, v)
 		return err == nil && there(w), err
 	})
@@ -80,7 +85,11 @@ func (s stage) fault(op string, id kafka.BrokerID) *Plan {
 			return v.revive(ctx, id)
 		}
 		s.before, _ = v.runner.loadOn(s.tp.Topic)
-		return v.fault(ctx, r)
+		err := v.fault(ctx, r)
+		if err == nil && op == "resume" {
+			s.paused = kafka.Without(s.paused, []kafka.BrokerID{id})
+		}
+		return err
 	}}
 }
 
@@ -101,7 +110,13 @@ func (v *session) revive(ctx context.Context, id kafka.BrokerID) error {
 
 func (s stage) move(target ...kafka.BrokerID) *Plan { return s.v.movePlan(s.tp, target) }
 
-func (s stage) remove() *Plan { return s.v.deletePlan(s.tp.Topic) }
+func (s stage) remove() *Plan {
+	p := s.v.deletePlan(s.tp.Topic)
+	return &Plan{Commands: p.Commands, act: func(ctx context.Context, v *session) error {
+		s.deleted = true
+		return p.carryOut(ctx, v)
+	}}
+}
 
 // freeze stops the controller and hands it a request. Work that a watch announces would not do:
 // the successor would finish it, and the old controller would find nothing left to write.
