@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/actions"
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -23,6 +24,8 @@ type actionsView struct {
 	Topics     []string // the first few, as suggestions
 	Partitions []kafka.TopicPartition
 	Loads      []actions.Load
+
+	Unresolved, Refused problemsView // the controller's answers to znodes
 }
 
 type actionGroup struct {
@@ -43,6 +46,9 @@ func (s *Server) actionsPage(q *request) (*page, error) {
 		v.Partitions = slicesx.Map(now.Rows(now.cluster, overview.Query{Limit: pageRows}).Rows, overview.Row.Name)
 		return nil
 	})
+	// A write succeeds whatever the controller then makes of it, so the action's own answer cannot tell.
+	aboutZnode := func(p problem.Problem) bool { return p.Path != "" }
+	v.Unresolved, v.Refused = s.unresolvedAmong(q, aboutZnode), s.refused(q, aboutZnode)
 	for _, a := range actions.Actions() {
 		if a.Fields[0].Kind == "broker" {
 			a.Fields = a.Fields[1:]
