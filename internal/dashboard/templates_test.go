@@ -23,7 +23,7 @@ var views = map[string]any{
 	"event":      eventView{},
 	"failure":    "",
 	"frame":      frame{},
-	"group":      groupView{},
+	"group":      groupPageView{},
 	"groups":     groupsView{},
 	"help":       false,
 	"loading":    nil,
