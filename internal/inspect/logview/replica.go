@@ -17,7 +17,7 @@ const (
 	// maxUnpacked limits one compressed batch.
 	maxUnpacked = 16 << 20
 	// MaxHeaders is the number of headers that are decoded for one record.
-	MaxHeaders = 21
+	MaxHeaders = 1001
 )
 
 // Window selects the records of the last Count offsets that are in use below Below.
