@@ -21,6 +21,9 @@ const (
 	pageEpochs  = 3        // of each replica
 	listedBytes = 400      // of a value; a key and each header get a quarter
 	chosenBytes = 32 << 10 // the same for the record that the reader has gone to
+
+	listedHeaders = 20
+	chosenHeaders = logview.MaxHeaders - 1 // the last one that is decoded only proves that there are more
 )
 
 // recordReaders is how many requests read records at a time. Each may need tens of megabytes for
@@ -116,7 +119,7 @@ func (v *recordsView) Form() string { return links{}.To(v.Path) + "#records" }
 // HasMore reports whether the record's own page shows more of it.
 func (v recordView) HasMore() bool {
 	cutHeader := slices.ContainsFunc(v.Headers, func(h headerView) bool { return h.Value.isCut() })
-	cut := v.Key.isCut() || v.Value.isCut() || cutHeader
+	cut := v.Key.isCut() || v.Value.isCut() || cutHeader || v.MoreHeaders
 	return cut && !v.Chosen
 }
 
@@ -194,10 +197,10 @@ func (s *Server) lostRecords(q *request, tp kafka.TopicPartition, past *history.
 }
 
 func (w recordsQuery) show(r logview.Row, replicas []logview.Replica) recordView {
-	v, limit := recordView{Row: r, Chosen: r.Offset == w.chosen}, listedBytes
+	v, limit, headers := recordView{Row: r, Chosen: r.Offset == w.chosen}, listedBytes, listedHeaders
 	v.Record = commitlog.Record{Offset: r.Offset, Timestamp: r.Timestamp} // its other fields would keep the whole batch in memory
 	if v.Chosen {
-		limit = chosenBytes
+		limit, headers = chosenBytes, chosenHeaders
 	}
 	if r.Timestamp >= 0 && r.Timestamp < endOfTime {
 		v.Time = time.UnixMilli(r.Timestamp)
@@ -211,7 +214,7 @@ func (w recordsQuery) show(r logview.Row, replicas []logview.Replica) recordView
 	v.Open, v.Key, v.Value = !ended, newField(r.Key, w.Format, limit/4), newField(r.Value, w.Format, limit)
 	left := limit
 	for i, h := range r.Headers {
-		if v.MoreHeaders = left <= 0 || i == logview.MaxHeaders-1; v.MoreHeaders {
+		if v.MoreHeaders = left <= 0 || i == headers; v.MoreHeaders {
 			break
 		}
 		header := headerView{shortened(h.Key), newField(h.Value, w.Format, limit/4)}
