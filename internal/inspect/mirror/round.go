@@ -167,11 +167,12 @@ func (r *round) state(w infer.Write, tp kafka.TopicPartition, v *zkmeta.Value[ka
 		}
 		return
 	}
+	r.assumeMissedMove(tp, w.At)
 	d, why := r.causes.DecideState(tp, v.Payload, w)
 	r.causes.ApplyState(tp, new(v.Payload), w.At)
-	change := timeline.Change{Topic: tp.Topic, Partition: tp.Partition, Replicas: d.Replicas, To: stateOf(d.After), Cause: d.Cause, Unclean: d.Unclean}
+	change := timeline.Change{Topic: tp.Topic, Partition: tp.Partition, Replicas: d.Replicas, To: infer.StateOf(d.After), Cause: d.Cause, Unclean: d.Unclean}
 	if w.Op != infer.Create && d.Cause != timeline.Seen {
-		change.From = new(stateOf(d.Before))
+		change.From = new(infer.StateOf(d.Before))
 	}
 	why.Text = cmp.Or(why.Text, "states were written for a reason that no znode shows")
 	e := r.event(why, v.Payload.ControllerEpoch, w.At)
@@ -180,6 +181,14 @@ func (r *round) state(w infer.Write, tp kafka.TopicPartition, v *zkmeta.Value[ka
 	}
 }
 
-func stateOf(l kafka.Leadership) timeline.State {
-	return timeline.State{Leader: l.Leader, Epoch: l.LeaderEpoch, ISR: l.ISR, Version: l.ZKVersion}
+// assumeMissedMove is for a state that precedes the last write of its topic's znode. If the round has missed an earlier
+// write of that znode, as in a quick reassignment, the old assignment no longer held when the state was written.
+func (r *round) assumeMissedMove(tp kafka.TopicPartition, at infer.Stamp) {
+	old, now := r.old.Topic(tp.Topic), r.c.Topic(tp.Topic)
+	if r.old.Partition(tp) == nil || old.Stat.Czxid != now.Stat.Czxid {
+		return
+	}
+	if now.Stat.Version > old.Stat.Version+1 && at.Zxid < now.Stat.Mzxid {
+		r.causes.AssumeMove(tp, r.c.Partition(tp).Target(), at)
+	}
 }

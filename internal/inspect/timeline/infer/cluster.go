@@ -43,6 +43,7 @@ type partition struct {
 	kafka.ReplicaAssignment
 	created    Trigger
 	reassigned Stamp
+	canceled   bool              // that write has restored the original replicas
 	state      *kafka.Leadership // nil if missing or damaged
 	written    Stamp
 	// lastISR is what the guard against lost disks has taken out of an ISR that is empty now. It counts only in the
@@ -70,12 +71,13 @@ func (c *Cluster) partition(tp kafka.TopicPartition) *partition {
 }
 
 // Forget drops the partitions that Recall can supply, and those that no longer exist.
-// It keeps those that wait for a state or have an emptied ISR, since only it knows why.
+// It keeps those that wait for a state, are being canceled or have an emptied ISR, since only it knows why.
 func (c *Cluster) Forget(exists func(kafka.TopicPartition) bool) {
 	kept := map[kafka.TopicPartition]*partition{} // a map never shrinks
 	for tp, p := range c.partitions {
 		waits := p.state == nil || p.reassigned.Zxid > p.written.Zxid || p.lastISR != nil
-		if waits && exists(tp) {
+		canceling := p.canceled && p.Reassigning()
+		if (waits || canceling) && exists(tp) {
 			kept[tp] = p
 		}
 	}
@@ -224,11 +226,26 @@ func (c *Cluster) ApplyTopic(w Write, topic zkpaths.Topic) (why Trigger) {
 	for _, a := range topic.Partitions {
 		p := c.partition(kafka.TopicPartition{Topic: name, Partition: a.Partition})
 		if p.Replicas == nil || w.Op == Create {
+			p.ReplicaAssignment, p.canceled = a.ReplicaAssignment, false
 			p.created, why = created, created
-		} else if !slices.Equal(p.Target(), a.Target()) {
-			p.reassigned = w.At
+		} else {
+			p.assign(a.ReplicaAssignment, w.At)
 		}
-		p.ReplicaAssignment = a.ReplicaAssignment
 	}
 	return why
+}
+
+// AssumeMove stands for a missed write of a topic's znode, which began the move of a partition to target.
+func (c *Cluster) AssumeMove(tp kafka.TopicPartition, target []kafka.BrokerID, at Stamp) {
+	if p := c.partition(tp); !slices.Equal(p.Target(), target) {
+		p.assign(p.ReassignTo(target), at)
+	}
+}
+
+func (p *partition) assign(a kafka.ReplicaAssignment, at Stamp) {
+	if !slices.Equal(p.Target(), a.Target()) {
+		p.reassigned = at
+		p.canceled = slices.Equal(a.Target(), p.Original())
+	}
+	p.ReplicaAssignment = a
 }

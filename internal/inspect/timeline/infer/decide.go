@@ -44,6 +44,10 @@ func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w
 	}
 	d.Before = *p.state
 	d.Unclean = unclean(d.Before, after) && !c.restoresLastMember(p, after, w.At)
+	if timeline.Rewritten(StateOf(d.Before), StateOf(after)) {
+		d.Cause = "unknown"
+		return d, Trigger{Text: "the state of an offline partition was edited"}
+	}
 	if after.LeaderEpoch == d.Before.LeaderEpoch && after.Leader == d.Before.Leader {
 		d.Cause = timeline.ByLeader
 		return d, Trigger{Event: timeline.ISRChangeEvent, Text: "the leader changed the ISR"}
@@ -63,10 +67,11 @@ func (c *Cluster) DecideState(tp kafka.TopicPartition, after kafka.Leadership, w
 }
 
 // unclean reports whether the leader came from outside the ISR. If a version was
-// skipped that kept the leader epoch, it may have joined the ISR in that one.
+// skipped that kept the leader epoch, an earlier leader may have added it to the ISR in that one.
 func unclean(before, after kafka.Leadership) bool {
 	writes := after.ZKVersion - before.ZKVersion
-	certain := writes == 1 || writes <= after.LeaderEpoch-before.LeaderEpoch || after.Recovery != kafka.Recovered
+	noEarlierLeader := before.Leader < 0 && after.LeaderEpoch <= before.LeaderEpoch+1
+	certain := writes == 1 || noEarlierLeader || writes <= after.LeaderEpoch-before.LeaderEpoch || after.Recovery != kafka.Recovered
 	return certain && after.Leader >= 0 && !slices.Contains(before.ISR, after.Leader)
 }
 
@@ -99,7 +104,11 @@ func (c *Cluster) infer(tp kafka.TopicPartition, p *partition, d *record.Decisio
 	}
 	move, listed := c.moving[tp]
 	moving := listed || p.Reassigning() || p.reassigned.Zxid > p.written.Zxid
-	move = cmp.Or(move, Trigger{Event: events.AlterReassignments{}.Name(), Text: "a reassignment was requested", At: p.reassigned})
+	if p.canceled {
+		move = Trigger{Event: events.AlterReassignments{}.Name(), Text: "a reassignment was canceled", At: p.reassigned}
+	} else if !listed {
+		move = Trigger{Event: events.AlterReassignments{}.Name(), Text: "a reassignment was requested", At: p.reassigned}
+	}
 	elected := d.After.Leader != d.Before.Leader
 	targetKnown := !listed || p.Reassigning() // before 2.4, only the request has the target
 	switch {
@@ -169,4 +178,9 @@ func (c *Cluster) revival(p *partition, d *record.Decision, now Stamp) Trigger {
 		return joined
 	}
 	return why
+}
+
+// StateOf returns a state as the timeline has it.
+func StateOf(l kafka.Leadership) timeline.State {
+	return timeline.State{Leader: l.Leader, Epoch: l.LeaderEpoch, ISR: l.ISR, Version: l.ZKVersion}
 }

@@ -48,3 +48,20 @@ func TestForgetKeepsWhatCannotBeRecalled(t *testing.T) {
 		t.Error("a deleted partition was kept")
 	}
 }
+
+func TestISROfAnOfflinePartitionWrittenByHand(t *testing.T) {
+	state := func(leader kafka.BrokerID, epoch, version int32, isr ...kafka.BrokerID) kafka.Leadership {
+		return kafka.Leadership{LeaderAndISR: kafka.LeaderAndISR{Leader: leader, ISR: isr, LeaderEpoch: epoch, ZKVersion: version}}
+	}
+	c := recalling()
+	c.ApplyState(t0, new(state(kafka.NoLeader, 1, 1, 1)), Stamp{Zxid: 6})
+	if _, why := c.DecideState(t0, state(kafka.NoLeader, 1, 2, 2), Write{Op: Set}); why.Text != "the state of an offline partition was edited" {
+		t.Errorf("the write is blamed on %+v", why)
+	}
+	if d, _ := c.DecideState(t0, state(2, 2, 3, 2), Write{Op: Set}); !d.Unclean {
+		t.Error("the election is clean if the write was missed")
+	}
+	if d, _ := c.DecideState(t0, state(2, 3, 4, 2), Write{Op: Set}); d.Unclean {
+		t.Error("the election is unclean, although broker 1 may have led in between")
+	}
+}
