@@ -52,3 +52,13 @@ func TestStepsHaveTheNamesOfTheirRelease(t *testing.T) {
 		})
 	}
 }
+
+// Before Kafka 2.4, the controller writes its note both before and after the old leader's answer.
+func TestDeletionsAreNotedOnceAndThenRenewed(t *testing.T) {
+	play(t, "0.10", []string{"move partition=orders-0&replicas=1,3", "wait 1s"}, func(p *player) {
+		steps := transcript(p.latest(nil).Steps)
+		if strings.Count(steps, "notes in ZooKeeper") != 1 || strings.Count(steps, "renews its note") != 1 {
+			p.Errorf("the steps are:\n%s", steps)
+		}
+	})
+}

@@ -106,6 +106,8 @@ func (t *builder) writeText(w timeline.Write, assigns bool) string {
 	switch dir := path.Dir(w.Path); {
 	case dir == pending.DeletionNotes && deletes:
 		return "removes its note of the replicas to delete"
+	case dir == pending.DeletionNotes && w.Op == "set":
+		return "renews its note of the replicas to delete, with the current leaders and broker epochs"
 	case dir == pending.DeletionNotes:
 		return "notes in ZooKeeper which replicas it must delete, in case it dies first"
 	case dir == zkpaths.ISRNotifications && deletes:
