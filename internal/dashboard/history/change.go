@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -15,6 +16,7 @@ type effect uint8
 const (
 	leaderLost effect = iota
 	uncleanLeader
+	handPicked // see timeline.Rewrite
 	leaderBack
 	leaderMoved
 	firstLeader
@@ -28,6 +30,7 @@ const (
 
 var effectWords = [effects][2]string{
 	{"partition has no leader", "partitions have no leader"}, {"leader was elected from outside the ISR", "leaders were elected from outside the ISR"},
+	{"leader was elected from an ISR that was written by hand", "leaders were elected from ISRs that were written by hand"},
 	{"partition has a leader again", "partitions have a leader again"},
 	{"leader moved", "leaders moved"}, {"partition got its first leader", "partitions got their first leader"},
 	{"ISR was replaced by hand", "ISRs were replaced by hand"},
@@ -52,7 +55,7 @@ func effectOf(c *timeline.Change) effect {
 		return leaderBack
 	case c.MovesLeader():
 		return leaderMoved
-	case rewritten(*c.From, c.To):
+	case timeline.Rewritten(*c.From, c.To):
 		return isrRewritten
 	case slices.ContainsFunc(c.From.ISR, func(id kafka.BrokerID) bool { return !slices.Contains(c.To.ISR, id) }):
 		return isrShrank
@@ -62,22 +65,36 @@ func effectOf(c *timeline.Change) effect {
 	return epochRaised
 }
 
-// rewritten reports whether only a write by hand can lead from one state to the other. Only a leader or an election adds
-// to an ISR, and a leader that came and went in between would have raised the leader epoch twice.
-func rewritten(from, to timeline.State) bool {
-	neverLed := from.Leader < 0 && to.Leader < 0 && to.Epoch <= from.Epoch+1
-	return neverLed && len(kafka.Without(to.ISR, from.ISR)) > 0
-}
-
 // Change is a change of one partition, with words for it.
 type Change struct {
 	timeline.Change
-	effect effect
+	effect  effect
+	rewrite *timeline.Rewrite // set if the effect is handPicked
+}
+
+// changes yields those of an event within a scope. Each shares the ring's memory until it is cloned.
+func (c *Chronicle) changes(k *timeline.Kept, scope timeline.Scope) iter.Seq[*Change] {
+	return func(yield func(*Change) bool) {
+		var next Change
+		for change := range k.Changes(scope) {
+			next = Change{*change, effectOf(change), c.ring.RewriteBefore(k, change)}
+			if next.rewrite != nil {
+				next.effect = handPicked
+			}
+			if !yield(&next) {
+				return
+			}
+		}
+	}
 }
 
 // NewChange copies a change, since a ring reuses the memory of those that it yields.
 func NewChange(c *timeline.Change) Change {
-	own := Change{*c, effectOf(c)}
+	return Change{Change: *c, effect: effectOf(c)}.clone()
+}
+
+func (c Change) clone() Change {
+	own := c
 	own.Replicas, own.To.ISR = slices.Clone(c.Replicas), slices.Clone(c.To.ISR)
 	if c.From != nil {
 		own.From = new(*c.From)
@@ -96,6 +113,9 @@ func (c Change) Says() string {
 		isr = "ISR " + humanize.BrokerList(c.From.ISR) + " → " + humanize.BrokerList(c.To.ISR)
 	}
 	switch c.effect {
+	case handPicked:
+		return fmt.Sprintf("leader none → %d, after ISR %s → %s was written by hand, so records may be lost",
+			c.To.Leader, humanize.BrokerList(c.rewrite.From), humanize.BrokerList(c.rewrite.To))
 	case firstLeader, stateRead:
 		return "leader " + timeline.LeaderText(c.To.Leader) + ", " + isr
 	case isrRewritten:
@@ -117,6 +137,8 @@ func (c Change) Says() string {
 // Why gives the rule behind the change, or "" for a state that was only read.
 func (c Change) Why() string {
 	switch {
+	case c.effect == handPicked:
+		return c.rewrite.ElectionText("was chosen")
 	case c.MovesLeader():
 		_, rule := c.LeaderRule()
 		return rule

@@ -50,8 +50,8 @@ type tally struct {
 }
 
 // add counts a change. With fold, a line does not name its partition.
-func (t *tally) add(c *timeline.Change, fold bool) {
-	e := effectOf(c)
+func (t *tally) add(change *Change, fold bool) {
+	c, e := &change.Change, change.effect
 	t.counts[e]++
 	if shrinksToo(c, e) {
 		t.shrankToo++
@@ -60,11 +60,11 @@ func (t *tally) add(c *timeline.Change, fold bool) {
 		first := &t.Examples[0]
 		t.mixed = first.effect != e || !slices.Equal(followers(&first.Change), followers(c))
 	}
-	t.Examples = withExample(t.Examples, c, e)
+	t.Examples = withExample(t.Examples, change)
 	if fold {
 		t.fold(c, e)
 	} else {
-		t.own = withExample(t.own, c, e)
+		t.own = withExample(t.own, change)
 	}
 }
 
@@ -74,14 +74,14 @@ func shrinksToo(c *timeline.Change, e effect) bool {
 }
 
 // withExample adds a change if there is room, or if it is more notable than the last example.
-func withExample(examples []Change, c *timeline.Change, e effect) []Change {
+func withExample(examples []Change, c *Change) []Change {
 	if len(examples) == listedChanges {
 		last := &examples[listedChanges-1]
-		if cmp.Or(cmp.Compare(e, last.effect), report.UsersFirst(c.Topic, last.Topic)) >= 0 {
+		if cmp.Or(cmp.Compare(c.effect, last.effect), report.UsersFirst(c.Topic, last.Topic)) >= 0 {
 			return examples
 		}
 	}
-	return mostNotable(examples, []Change{NewChange(c)})
+	return mostNotable(examples, []Change{c.clone()})
 }
 
 // mostNotable returns a new slice, since a cached tally shares the old ones.
@@ -100,6 +100,9 @@ func (t *tally) total() (n int) {
 	}
 	return n
 }
+
+// riskyLeaders counts the elections in which records may be lost.
+func (t *tally) riskyLeaders() int { return t.counts[uncleanLeader] + t.counts[handPicked] }
 
 // More returns how many changes are neither Listed nor Folded.
 func (l *Line) More() int {
@@ -125,7 +128,7 @@ func (l *Line) is(kind string) bool {
 	case "leader":
 		return len(l.Examples) > 0 && l.Examples[0].MovesLeader()
 	case "outage":
-		return l.counts[leaderLost]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
+		return l.counts[leaderLost]+l.counts[handPicked]+l.counts[leaderBack] > 0 && !l.beginsDeletion()
 	case "isr":
 		shrankWithLeaderChange := l.shrankToo > 0 && !l.beginsDeletion()
 		noteOnISR := l.IsNote() && l.Subject() == kind
@@ -141,7 +144,7 @@ func (l *Line) is(kind string) bool {
 // shuts down in good order, the lack of a leader and what waits for it are no errors.
 func (l *Line) isError() bool {
 	switch {
-	case l.Error != "" && !l.Interrupted(), l.has(problem.Refused, problem.Ignored, problem.Accepted), l.counts[uncleanLeader] > 0,
+	case l.Error != "" && !l.Interrupted(), l.has(problem.Refused, problem.Ignored, problem.Accepted), l.riskyLeaders() > 0,
 		l.Name == timeline.RecordsLostEvent:
 		return true
 	case l.Orderly:

@@ -170,7 +170,7 @@ func (l *Line) beginsDeletion() bool {
 
 // Listed returns the changes that stand below the sentence.
 func (l *Line) Listed() []Change {
-	n, leaders := 3, l.Lost()+l.counts[uncleanLeader]+l.counts[leaderBack]+l.counts[leaderMoved]-l.foldedBefore(firstLeader)
+	n, leaders := 3, l.Lost()+l.riskyLeaders()+l.counts[leaderBack]+l.counts[leaderMoved]-l.foldedBefore(firstLeader)
 	if l.beginsDeletion() {
 		n = min(n, l.Lost())
 	} else if leaders <= listedChanges { // then each is named
@@ -219,11 +219,11 @@ func (l *Line) Tone() string {
 		return "warn"
 	case l.beginsDeletion():
 		return "plain"
-	case l.counts[leaderLost]+l.counts[uncleanLeader] > 0:
+	case l.counts[leaderLost]+l.riskyLeaders() > 0:
 		return "bad"
 	case Completes(&l.Event) && len(left) == 0: // a reassignment shrinks the ISR on purpose
 		return "good"
-	case len(left)+l.counts[isrShrank] > 0 || l.Resigned:
+	case len(left)+l.counts[isrRewritten]+l.counts[isrShrank] > 0 || l.Resigned:
 		return "warn"
 	case len(joined)+l.counts[isrGrew]+l.counts[firstLeader]+l.counts[leaderBack] > 0:
 		return "good"

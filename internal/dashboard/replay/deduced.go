@@ -3,10 +3,12 @@ package replay
 import (
 	"slices"
 
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // explainDeduced tells an event that was inferred from znodes. It has one step, since its writes have no known order.
+// An election that may lose records gets another.
 func (t *builder) explainDeduced(e *event) {
 	var a action
 	for _, w := range e.Writes {
@@ -31,7 +33,13 @@ func (t *builder) explainDeduced(e *event) {
 			t.broker(id).learn(t.state)
 		}
 	}
-	if e.shown {
-		t.step(a, "%s%s", capital(e.Reason()), effect)
+	if !e.shown {
+		return
+	}
+	t.step(a, "%s%s", capital(e.Reason()), effect)
+	for i := range e.changes {
+		if c := &e.changes[i]; c.Unclean || t.ring.RewriteBefore(e.kept, c) != nil {
+			t.step(action{brokers: []kafka.BrokerID{c.To.Leader}}, "%s", capital(t.electionText(c)))
+		}
 	}
 }

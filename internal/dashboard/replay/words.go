@@ -46,7 +46,7 @@ func movedText(moved []transition.Step) string {
 
 // changeText words a write of the state znode, as the end of a sentence. That may be about the replica of a broker.
 func (t *builder) changeText(c *timeline.Change, about kafka.BrokerID) string {
-	rule := c.ElectionText("is elected") // a step is told in the present
+	rule := t.electionText(c)
 	var left []kafka.BrokerID
 	if c.From != nil {
 		left = kafka.Without(c.From.ISR, c.To.ISR)
@@ -72,6 +72,14 @@ func (t *builder) changeText(c *timeline.Change, about kafka.BrokerID) string {
 		return rule
 	}
 	return "the controller writes the state znode: " + stateText(&c.To)
+}
+
+func (t *builder) electionText(c *timeline.Change) string {
+	const verb = "is elected" // a step is told in the present
+	if rewrite := t.ring.RewriteBefore(t.event.kept, c); rewrite != nil {
+		return rewrite.ElectionText(verb)
+	}
+	return c.ElectionText(verb)
 }
 
 func stateText(s *timeline.State) string {
