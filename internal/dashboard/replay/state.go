@@ -94,7 +94,8 @@ func (w *clusterState) begin(e *event) {
 	for _, id := range left {
 		w.broker(id).leave()
 	}
-	for _, id := range slices.Concat(joined, e.Restarted()) {
+	restarted := kafka.Without(e.Restarted(), left) // an inferred event has those that left only in its writes
+	for _, id := range slices.Concat(joined, restarted) {
 		w.broker(id).register()
 		w.broker(id).joined = e.Time
 	}
