@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -139,46 +138,15 @@ func TestLostDiskWithKcat(t *testing.T) {
 	followWithDev(t, page, Section(t, page, "See it happen"))
 }
 
-var startsDev = regexp.MustCompile(`(?m)^(?:make build && bin/)?(zkcontroller dev .*)`)
-
-// newReader returns a reader in an empty folder, who has the program on the PATH.
-func newReader(t *testing.T) *Reader {
-	return &Reader{T: t, Dir: t.TempDir(), Env: append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH")+":/bin:/usr/bin")}
-}
+func newReader(t *testing.T) *Reader { return NewReader(t, program) }
 
 // followWithDev follows a text whose first block starts dev.
 func followWithDev(t *testing.T, page, text string) (dev *testenv.Process) {
 	t.Parallel()
 	testenv.DependOnProgram()
-	first := codeBlock.FindStringSubmatch(text)
-	if first == nil {
-		t.Fatal("the page starts no cluster")
-	}
 	r := newReader(t)
-	r.startDev(first[2])
+	text = r.StartDev(program, text)
 	// The reader repeats doctor until it prints what the page has, so its own second check would only take time.
-	text = strings.ReplaceAll(text, "$ zkcontroller doctor", "$ zkcontroller doctor --confirm 0")
-	r.Follow(page, strings.Replace(text, first[0], "", 1))
+	r.Follow(page, strings.ReplaceAll(text, "$ zkcontroller doctor", "$ zkcontroller doctor --confirm 0"))
 	return r.watched
-}
-
-// startDev runs the dev command of a page's first block. The README's also has "make build",
-// which has built the program.
-func (r *Reader) startDev(block string) {
-	command := startsDev.FindStringSubmatch(block)
-	if command == nil || strings.TrimSpace(block) != command[0] {
-		r.Fatalf("the first block must only start a cluster:\n%s", block)
-	}
-	freePorts := strings.NewReplacer("2181", "0", "19090", "0", "9097", "0")
-	dev := r.shell(context.Background(), "/bin/sh", "exec "+freePorts.Replace(command[1]))
-	dev.Env = append(slices.Clip(dev.Env), "PATH="+filepath.Dir(program)) // so that --open finds no browser
-	r.watched = testenv.Start(r, "dev", dev)
-	r.watched.AwaitMatch("(Ready in)")
-	address := func(label string) string { return r.watched.AwaitMatch(`(?m)^` + label + ` +(\S+)`) }
-	pairs := []string{"127.0.0.1:2181", address("ZooKeeper"), "127.0.0.1:9097", address("Admin"), "127.0.0.1:19090", address("Controller")}
-	for i, broker := range strings.Split(address("Brokers"), ",") {
-		pairs = append(pairs, fmt.Sprint("127.0.0.1:", 19091+i), broker)
-	}
-	r.Changes = strings.NewReplacer(pairs...)
-	r.Dashboard = address("Admin")
 }
