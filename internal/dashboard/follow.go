@@ -36,19 +36,19 @@ func (q *request) drawn() kafka.TopicPartition {
 }
 
 // automaticChoice returns the partition with the most to show, or nil if there is none. Of two alike it prefers the one
-// that is drawn, so that the reader can watch it to the end. latest are those of the latest change, and worst is the
-// one in the worst condition.
-func automaticChoice(now sight, sample Sample, latest replay.Partitions, drawn, worst kafka.TopicPartition) *kafka.TopicPartition {
-	var changed kafka.TopicPartition
-	if len(latest.Choices) > 0 {
-		changed = latest.Choices[0]
-	}
+// that is drawn, so that the reader can watch it to the end. worst is the one in the worst condition.
+func automaticChoice(now sight, sample Sample, latest replay.Change, drawn, worst kafka.TopicPartition) *kafka.TopicPartition {
 	row := func(tp kafka.TopicPartition) overview.Row {
 		r, _ := now.Row(now.cluster, tp)
 		return r
 	}
+	leaderless := func(tp kafka.TopicPartition) bool { return row(tp).Condition == overview.Leaderless }
+	changed := latest.Focus(drawn)
+	if len(latest.Choices) > 0 && leaderless(latest.Choices[0]) && !leaderless(changed) {
+		changed = latest.Choices[0] // an outage must not hide behind an election that went well
+	}
 	own, all := row(drawn), sample.Emulated
-	elected := latest.Pressing && (sample.Holdup.partitions == 0 || row(changed).Condition == overview.Leaderless)
+	beforeHoldup := sample.Holdup.partitions == 0 || leaderless(changed)
 	lags := len(all.Lags(all[own.Leader].Replica(drawn))) > 0
 	paused := slices.ContainsFunc(own.Replicas, func(id kafka.BrokerID) bool { return id != own.Leader && all[id].Paused(drawn) })
 	inChange := latest.Total == 0 || latest.Total > len(latest.Choices) || slices.Contains(latest.Choices, drawn)
@@ -57,7 +57,7 @@ func automaticChoice(now sight, sample Sample, latest replay.Partitions, drawn, 
 		holds bool
 		tp    kafka.TopicPartition
 	}{
-		{elected, changed},
+		{latest.Pressing && beforeHoldup, changed},
 		{lags, drawn},
 		{sample.Holdup.partitions > 0, sample.Holdup.first},
 		{outage && own.Condition == row(worst).Condition, drawn},

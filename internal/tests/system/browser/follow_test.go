@@ -74,6 +74,8 @@ func TestEscapeLeavesAReplayFromTheTimeline(t *testing.T) {
 func TestPresentKeepsThePartitionChosenInAReplay(t *testing.T) {
 	t.Parallel()
 	_, p := startFailover(t)
+	p.draws(".now", "pay-0") // it stays, since its ISR has shrunk
+	p.visit("/")
 	p.draws(".now", "orders-0")
 	p.startReplay()
 	p.followNext()
