@@ -12,9 +12,10 @@ import (
 
 // links makes the addresses of pages. In a record they stay at the same moment.
 type links struct {
-	at     string
-	record bool
-	follow string // the partition that the page of an event is to draw, or ""
+	at      string
+	record  bool
+	follow  string     // the partition that the page of an event is to draw, or ""
+	filters url.Values // of the timeline; the page of an event keeps them for the way back
 }
 
 // following returns links whose pages of events draw a partition.
@@ -34,8 +35,9 @@ func (l links) within(s timeline.Scope) links {
 // To returns a path with pairs of parameter and value. Those with an empty value are left out.
 func (l links) To(path string, pairs ...any) string { return l.with(path, url.Values{}, pairs...) }
 
-func (l links) with(path string, query url.Values, pairs ...any) string {
-	query = maps.Clone(query)
+func (l links) with(path string, given url.Values, pairs ...any) string {
+	query := url.Values{}
+	maps.Copy(query, given)
 	query.Del("step")
 	query.Set("at", l.at)
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -59,8 +61,11 @@ func (l links) EventPage(seq uint64) string {
 	if l.record {
 		l.at = fmt.Sprint(seq)
 	}
-	return l.To(fmt.Sprint("/timeline/", seq), "follow", l.follow)
+	return l.with(fmt.Sprint("/timeline/", seq), l.filters, "follow", l.follow)
 }
+
+// TimelinePage is To for the timeline, with the filters that the reader has set there.
+func (l links) TimelinePage(pairs ...any) string { return l.with("/timeline", l.filters, pairs...) }
 
 // Present returns the first page, with the drawing of the same partition.
 func (l links) Present() string { return l.To("/", "follow", l.follow) }
@@ -78,3 +83,14 @@ func (l links) Znode(path string) string { return l.To("/znodes/" + strings.Trim
 
 // same returns the address of the request with some parameters replaced.
 func (q *request) same(pairs ...any) string { return q.with(q.URL.Path, q.query, pairs...) }
+
+// parameters returns those of the named parameters that have a value.
+func (q *request) parameters(names ...string) url.Values {
+	given := url.Values{}
+	for _, name := range names {
+		if value := q.query.Get(name); value != "" {
+			given.Set(name, value)
+		}
+	}
+	return given
+}

@@ -19,7 +19,12 @@ import (
 const (
 	pageLines   = 40
 	pageChanges = 200
+
+	untilLayout = "2006-01-02T15:04"
 )
+
+// filterParameters are those that eventFilter reads.
+var filterParameters = []string{"partition", "topic", "broker", "kind", "until", "zone"}
 
 type timelineView struct {
 	Lines   []lineView
@@ -70,6 +75,7 @@ type timelinePageView struct {
 	links
 	*timelineView
 	Query      url.Values
+	Until      string // in UTC; the script shows it in the reader's zone
 	Kinds      []history.Kind
 	Unresolved problemsView
 }
@@ -80,6 +86,7 @@ func (s *Server) timelinePage(q *request) (*page, error) {
 	if err := cmp.Or(err, badFrom); err != nil {
 		return nil, err
 	}
+	q.filters = q.parameters(filterParameters...)
 	v, next := s.lines(q, f, uint64(from), pageLines)
 	if next > 0 {
 		v.Older = q.same("from", next)
@@ -87,7 +94,11 @@ func (s *Server) timelinePage(q *request) (*page, error) {
 	if from != math.MaxInt {
 		v.Newest = q.same("from", "")
 	}
-	return &page{Title: "Timeline", Section: "timeline", template: "timeline", view: timelinePageView{q.links, v, q.query, history.Kinds(), s.unresolved(q, f.Scope)}}, nil
+	view := timelinePageView{links: q.links, timelineView: v, Query: q.query, Kinds: history.Kinds(), Unresolved: s.unresolved(q, f.Scope)}
+	if !f.Until.IsZero() {
+		view.Until = f.Until.UTC().Format(untilLayout)
+	}
+	return &page{Title: "Timeline", Section: "timeline", template: "timeline", view: view}, nil
 }
 
 // eventFilter reads the parameters of the timeline.
@@ -106,7 +117,7 @@ func (q *request) eventFilter() (f history.Filter, err error) {
 	if err != nil {
 		return f, err
 	}
-	minute, err := time.ParseInLocation("2006-01-02T15:04", q.query.Get("until"), time.FixedZone("", 60*east))
+	minute, err := time.ParseInLocation(untilLayout, q.query.Get("until"), time.FixedZone("", 60*east))
 	if err != nil {
 		return f, badRequest("until: give a time such as 2026-01-05T03:12")
 	}
@@ -189,6 +200,7 @@ func (s *Server) eventPage(q *request) (*page, error) {
 	if !ok {
 		return nil, s.noEvent(seq)
 	}
+	q.filters = q.parameters(filterParameters...)
 	drawn, err := s.eventReplay(q, seq)
 	if err != nil {
 		return nil, err

@@ -11,10 +11,16 @@ export function local(at) {
   return `${(at.getFullYear() === now.getFullYear() ? day : date).format(at)} ${clock.format(at)}`;
 }
 
-/** @param {ParentNode} root */
+/** @param {ParentNode} root as the server has sent it */
 export function localize(root) {
   for (const time of root.querySelectorAll("time")) {
     const at = new Date(time.dateTime);
     time.textContent = time.closest("[data-dated]") ? full.format(at) : local(at);
+  }
+  for (const field of root.querySelectorAll("input")) {
+    const at = field.type === "datetime-local" ? Date.parse(`${field.defaultValue}Z`) : NaN;
+    if (Number.isNaN(at)) continue;
+    const wallClock = new Date(at - new Date(at).getTimezoneOffset() * 60000);
+    field.defaultValue = wallClock.toISOString().slice(0, field.defaultValue.length);
   }
 }
