@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"net/http"
 	"testing"
 )
@@ -18,6 +19,7 @@ func (d dashboardClient) wantMinISR(partition string, minISR int, condition stri
 		Condition string
 	}
 	d.await("/api/v1/partitions?topic=orders", `"leader_epoch":0`)
+	d.await("/api/v1/partitions/"+partition, fmt.Sprintf(`"min_isr":%d,`, minISR)) // a new leader has yet to read its topic's settings
 	d.decode("/api/v1/partitions/"+partition, &row)
 	if row.MinISR != minISR || row.Condition != condition {
 		d.t.Errorf("%s has the minimum %d and is %s, want %d and %s", partition, row.MinISR, row.Condition, minISR, condition)

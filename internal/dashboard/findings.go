@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/mirror"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/timeline"
@@ -52,11 +53,12 @@ func (s *Server) examine(ctx context.Context) {
 	}
 	defer s.findings.set(nil, false)
 	var seen seenBrokers
+	var notifications overview.Notifications
 	var since map[[2]string]time.Time // nil at the first look, which has nothing to wait for
 	for {
-		changed := s.o.Source.Changed()
+		changed, applied := s.o.Source.Changed(), s.knowledge.applied.wait()
 		var again <-chan time.Time
-		all, took, ok := s.judge(ctx, &seen)
+		all, took, ok := s.judge(ctx, &seen, &notifications)
 		if ok {
 			var shown []report.Finding
 			if shown, since = confirmed(all, since, time.Now()); len(shown) < len(all) {
@@ -69,6 +71,7 @@ func (s *Server) examine(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-changed:
+		case <-applied:
 		case <-again:
 		}
 		// Pages get the processor first, to show the change.
@@ -78,17 +81,22 @@ func (s *Server) examine(ctx context.Context) {
 	}
 }
 
-func (s *Server) judge(ctx context.Context, seen *seenBrokers) (all []report.Finding, took time.Duration, ok bool) {
+func (s *Server) judge(ctx context.Context, seen *seenBrokers, notifications *overview.Notifications) (all []report.Finding, took time.Duration, ok bool) {
 	var options doctor.Options
 	if s.o.Connect != nil {
 		options.Connect = s.o.Connect()
 	}
-	if s.o.Source.Changed() == nil {
+	live := s.o.Source.Changed() != nil
+	if !live {
 		options.Source.Kind = "snapshot" // it may be old, so doctor withholds the commands that write
 	}
 	err := s.o.Source.Look(ctx, 0, func(v mirror.View) {
 		if ok = v.Cluster != nil; ok {
+			if live {
+				s.findUnnotified(ctx, v.Cluster, notifications)
+			}
 			began := time.Now()
+			options.CorrectMinISR = s.knowledge.get().Correction(v.Cluster)
 			options.Seen = seen.add(v.Cluster, s.o.Events)
 			options.Static = s.o.Statics.CommonFile(v.Cluster)
 			all = planned(doctor.CheckLoaded(ctx, v.Cluster, options))

@@ -25,6 +25,7 @@ type partitionView struct {
 	Row         *overview.Row // nil if it has been deleted
 	Advice      adviceView
 	Unresolved  problemsView
+	Unnotified  unnotifiedView
 	Map         *mapView
 	Records     *recordsView    // nil without Options.Contents
 	Election    *history.Period // nil if the timeline does not have it
@@ -96,6 +97,7 @@ func (s *Server) partitionPage(q *request) (*page, error) {
 		summary = now.Summary
 		v.Row, v.Map = &row, &mapView{links: q.links, Detailed: true, Page: overview.Page{Rows: []overview.Row{row}}}
 		s.fill(v.Map, now)
+		v.Unnotified = s.unnotifiedView(q, now.UnnotifiedOf(now.cluster, now.cluster.Topic(row.Topic), row.Partition))
 	})
 	if err != nil {
 		return nil, err

@@ -111,14 +111,16 @@ func (q *request) broker() (*kafka.BrokerID, error) {
 type summaries struct {
 	mu      sync.Mutex
 	version uint64
+	known   *overview.Knowledge
 	summary *overview.Summary
 	seen    seenBrokers
 }
 
-func (s *summaries) of(v mirror.View, events *timeline.Ring, known overview.Statics) *overview.Summary {
+func (s *summaries) of(v mirror.View, events *timeline.Ring, known *overview.Knowledge) *overview.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.summary == nil || s.version != v.Version {
+	if s.summary == nil || s.version != v.Version || s.known != known {
+		s.known = known
 		s.version, s.summary = v.Version, overview.Summarize(v.Cluster, known, s.seen.add(v.Cluster, events)...)
 	}
 	return s.summary
@@ -144,7 +146,7 @@ func (s *Server) look(q *request, f func(sight) error) (err error) {
 			err = cmp.Or(v.Err, errLoading)
 			return
 		}
-		err = f(sight{v.Cluster, s.summaries.of(v, s.o.Events, s.o.Statics), v.Version, v.Lost, v.Err})
+		err = f(sight{v.Cluster, s.summaries.of(v, s.o.Events, s.knowledge.get()), v.Version, v.Lost, v.Err})
 	})
 	return cmp.Or(failed, err)
 }

@@ -53,6 +53,7 @@ type topicView struct {
 	Settings   settingsView
 	Timeline   *timelineView
 	Unresolved problemsView
+	Unnotified unnotifiedView
 }
 
 // settingsView shows a topic's configuration znode. Package zkmeta has blanked its secrets.
@@ -79,6 +80,7 @@ func (s *Server) topicPage(q *request) (*page, error) {
 		}
 		t := now.cluster.Topic(name)
 		v.Settings, about = q.settingsView(t), topicSubject(t, now)
+		v.Unnotified = s.unnotifiedView(q, now.UnnotifiedOf(now.cluster, t))
 		v.Map, err = s.mapView(q, now, name, pageRows)
 		return err
 	})

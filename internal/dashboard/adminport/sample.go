@@ -16,6 +16,7 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	s := dashboard.Sample{Brokers: map[kafka.BrokerID]dashboard.BrokerState{}, Logs: map[kafka.TopicPartition]overview.Logs{}, Emulated: overview.Emulation{}}
+	s.MinISRs = overview.Applied{}
 	led := map[kafka.TopicPartition]*brokers.PartitionSnapshot{}
 	for _, n := range host.Nodes() {
 		state, waits, err := n.SnapshotWithWaits(ctx)
@@ -29,6 +30,7 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 			CutOff: hasFault(faults, "cut-zookeeper")}
 		if state.Phase != "down" {
 			addReplicas(&s, e, led)
+			s.MinISRs[n.ID()] = minISRs(n, state)
 		}
 	}
 	for _, p := range led {
@@ -36,6 +38,18 @@ func sample(ctx context.Context, host *brokers.Host) dashboard.Sample {
 		addLags(&s, p)
 	}
 	return s
+}
+
+// minISRs returns the min.insync.replicas that a broker applies to each topic of which it has a log.
+func minISRs(n *brokers.Node, state *brokers.Snapshot) map[string]int {
+	byTopic := map[string]int{}
+	for i := range state.Partitions {
+		p := &state.Partitions[i]
+		if topic := p.Partition.Topic; p.Log != nil && byTopic[topic] == 0 {
+			byTopic[topic] = n.TopicConfig(topic).MinISR
+		}
+	}
+	return byTopic
 }
 
 // digest returns a number that changes with each figure. Digests are added up, so their order does not matter.

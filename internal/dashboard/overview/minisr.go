@@ -47,10 +47,14 @@ func (s Static) file() map[string]string {
 }
 
 // learn asks about each registered broker once.
-func (s *Summary) learn(c *zkmeta.Cluster, known Statics) {
+func (s *Summary) learn(c *zkmeta.Cluster, known *Knowledge) {
+	if known != nil {
+		s.known = *known
+	}
+	s.correct = s.known.Correction(c)
 	s.files, s.before37 = map[kafka.BrokerID]map[string]string{}, map[kafka.BrokerID]bool{}
 	for _, b := range c.Brokers {
-		static := known.of(b.ID)
+		static := s.known.Statics.of(b.ID)
 		s.files[b.ID] = static.file()
 		s.before37[b.ID] = static.Release != kafka.ProtocolVersion{} && static.Release.Less(kafka.ProtocolVersion{Major: 3, Minor: 7})
 	}
@@ -58,7 +62,7 @@ func (s *Summary) learn(c *zkmeta.Cluster, known Statics) {
 
 // settings returns what is known about the settings of a broker.
 func (s *Summary) settings(c *zkmeta.Cluster, id kafka.BrokerID) inforce.Settings {
-	return inforce.Settings{Cluster: c, File: s.files[id]}
+	return inforce.Settings{Cluster: c, File: s.files[id], Correct: s.correct}
 }
 
 // minISR returns the min.insync.replicas that a partition's leader applies, or 0 if it is unknown.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkhealth"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -23,6 +24,7 @@ type Summary struct {
 	Topics     int            `json:"topics"`
 	Partitions int            `json:"partitions"`
 	Conditions map[string]int `json:"conditions"` // the number of partitions that are shown under each
+	Unnotified []Unnotified   `json:"unnotified,omitempty"`
 
 	counts       [conditions]int
 	each         []Condition    // in the order of the cluster's topics and partitions
@@ -31,6 +33,8 @@ type Summary struct {
 	starts       []int          // where each topic begins in each
 	index        map[kafka.BrokerID]int
 	znodes       *zkhealth.Cluster
+	known        Knowledge
+	correct      inforce.Correction
 	files        map[kafka.BrokerID]map[string]string // the known keys of the brokers' files
 	before37     map[kafka.BrokerID]bool              // brokers that are known to be older than Kafka 3.7
 	noController bool                                 // as opposed to one that cannot be read
@@ -61,8 +65,8 @@ type Broker struct {
 	trace zkhealth.Trace
 }
 
-// Summarize counts what a cluster has. seen has brokers that are known to have run.
-func Summarize(c *zkmeta.Cluster, known Statics, seen ...kafka.BrokerID) *Summary {
+// Summarize counts what a cluster has. known may be nil. seen has brokers that are known to have run.
+func Summarize(c *zkmeta.Cluster, known *Knowledge, seen ...kafka.BrokerID) *Summary {
 	s := &Summary{Topics: len(c.Topics), Brokers: []Broker{}, index: map[kafka.BrokerID]int{}, Conditions: map[string]int{},
 		noController: c.Controller.Status == zkmeta.Missing, problems: len(c.Problems), znodes: zkhealth.Of(c)}
 	if _, listed := c.Children[zkpaths.BrokerIDs]; !listed { // an event log may not say which brokers are registered
@@ -88,7 +92,9 @@ func Summarize(c *zkmeta.Cluster, known Statics, seen ...kafka.BrokerID) *Summar
 	}
 	for i := range c.Topics {
 		s.count(c, &c.Topics[i])
+		s.Unnotified = append(s.Unnotified, s.UnnotifiedOf(c, &c.Topics[i])...)
 	}
+	s.Unnotified = addUp(s.Unnotified)
 	slices.SortFunc(s.Brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
 	for i, b := range s.Brokers {
 		s.index[b.ID] = i
@@ -198,6 +204,7 @@ func (s *Summary) health(findings []report.Finding, absent []string) Health {
 		errors := slices.DeleteFunc(slices.Clone(findings), func(f report.Finding) bool { return f.Severity != report.Error })
 		say("warning", len(errors), "finding needs attention", "findings need attention")
 	}
+	say("warning", s.unknownMinISRs(), "partition has an unknown min ISR", "partitions have an unknown min ISR")
 	say("well", s.counts[Moving], "partition is being reassigned", "partitions are being reassigned")
 	say("well", s.counts[Deleting], "partition is being deleted", "partitions are being deleted")
 	h.Says = strings.Join(parts, "; ")

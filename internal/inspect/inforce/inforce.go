@@ -21,7 +21,12 @@ type Settings struct {
 	Cluster *zkmeta.Cluster
 	Answers *brokermeta.Cluster // nil unless the brokers were asked
 	File    map[string]string   // stands for the file of each broker that has not answered
+	Correct Correction          // nil if the znodes are taken to be in force
 }
+
+// Correction returns the min.insync.replicas that a leader applies to a topic, given the one that follows from the
+// znodes. The two differ after a write without a notification. 0 means unknown.
+type Correction func(t *zkmeta.Topic, leader kafka.BrokerID, stored int) int
 
 // Value is the value of a key on one broker.
 type Value struct {
@@ -59,7 +64,11 @@ func (s Settings) OfTopic(t *zkmeta.Topic, broker kafka.BrokerID, key string) Va
 
 // MinISR returns the min.insync.replicas that a leader applies to a topic, or 0 if it is not known.
 func (s Settings) MinISR(t *zkmeta.Topic, leader kafka.BrokerID) int {
-	return s.OfTopic(t, leader, setting.MinISRKey).Number()
+	stored := s.OfTopic(t, leader, setting.MinISRKey).Number()
+	if s.Correct == nil {
+		return stored
+	}
+	return s.Correct(t, leader, stored)
 }
 
 // Of returns the value that a broker applies to a topic with the given overrides, which may be nil. For

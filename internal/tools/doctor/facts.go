@@ -95,6 +95,7 @@ type facts struct {
 
 	answers *brokermeta.Cluster // nil unless the brokers were asked
 	static  map[string]string   // Options.Static
+	correct inforce.Correction  // Options.CorrectMinISR
 	unclean *bool               // see allowsUnclean
 	unseen  *bool               // see surelyAllowsUnclean
 
@@ -256,7 +257,7 @@ func (f *facts) lagging(p partition) ids { return f.working(p).Lagging }
 func (f *facts) missing(p partition) ids { return f.working(p).Missing }
 
 func (f *facts) settings() inforce.Settings {
-	return inforce.Settings{Cluster: f.cluster, Answers: f.answers, File: f.static}
+	return inforce.Settings{Cluster: f.cluster, Answers: f.answers, File: f.static, Correct: f.correct}
 }
 
 // allowsUnclean reports whether all settings that doctor can see allow unclean elections for a topic.
