@@ -32,6 +32,14 @@ type adviceView struct {
 	All      string // the address that shows those, unless they are too many
 }
 
+// Level returns that of a page's heading, which is not well above an error.
+func (v adviceView) Level(c overview.Condition) string {
+	if v.Urgent && c.Level() == "well" {
+		return "warning"
+	}
+	return c.Level()
+}
+
 type findingView struct {
 	report.Finding
 	Of          string

@@ -14,6 +14,7 @@ func TestStuckReassignmentIsOnThePagesOfItsPartitionAndTopic(t *testing.T) {
 		const finding = `#findings li[data-key^="stuck-reassignment"]`
 		p.untilText(finding+" .found", "the reassignment of orders-0 waits for broker 9")
 		p.untilText(finding+" .remedy", "If broker 9 can be started")
+		p.untilText("#health.warning", "orders")
 		p.click(finding + " summary")
 		p.untilText(finding+" .command", "reassign cancel")
 	}
