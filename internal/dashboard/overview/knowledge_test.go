@@ -125,3 +125,27 @@ func TestUnreadableNotificationProvesNothing(t *testing.T) {
 		t.Errorf("got %v and no error", znodes)
 	}
 }
+
+func TestOnlyLedPartitionsOfLastingTopicsAreMarked(t *testing.T) {
+	e := newEdited(t)
+	e.State("log", 0, kafka.NoLeader, 11)
+	e.setMinISR(logSettings, "2")
+	e.setMinISR("/config/topics/pay", "2")
+	e.Set(zkpaths.DeleteTopicPath("pay"), nil)
+	e.want(0, 2, Leaderless, Unnotified{logSettings, 1, 2, 0})
+
+	c, err := zkmeta.Read(t.Context(), e.Tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := Summarize(c, &e.known)
+	for number, want := range []int{0, 1} {
+		if got := s.UnnotifiedOf(c, c.Topic("log"), int32(number)); len(got) != want {
+			t.Errorf("log-%d has the marks %v, want %d", number, got, want)
+		}
+	}
+	const want = "1 partition has no leader; 1 partition has an unknown min ISR; 2 partitions are being deleted"
+	if got := s.Health(nil).Says; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
