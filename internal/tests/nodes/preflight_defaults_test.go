@@ -159,7 +159,11 @@ func TestCreateTopicsWaitsForNothingWithoutBrokersOrOnStandby(t *testing.T) {
 		active := r.startController(900)
 		r.untilReady(active, 0)
 		standby, began := r.startController(901), time.Now()
-		r.wantCreation(must(r.send(active, topicRequest("t", 1, -1))), kafka.InvalidReplicationFactor, "start the brokers")
+		refusal := must(r.send(active, topicRequest("t", 1, -1)))
+		r.wantCreation(refusal, kafka.InvalidReplicationFactor)
+		if message := *refusal.(*kmsg.CreateTopicsResponse).Topics[0].ErrorMessage; !strings.Contains(message, "start the brokers") {
+			t.Errorf("the refusal %q has no remedy", message)
+		}
 		r.wantCreation(must(r.send(standby, topicRequest("t", 1, -1))), kafka.NotController)
 		if waited := time.Since(began); waited > 0 {
 			t.Errorf("the requests waited %v", waited)
