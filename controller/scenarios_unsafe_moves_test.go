@@ -8,7 +8,7 @@ import (
 )
 
 // With UnsafeReassignments, the controller reassigns as Kafka does.
-func TestUnguardedMoves(t *testing.T) {
+func TestUnsafeMoves(t *testing.T) {
 	const (
 		plan        = "/admin/reassign_partitions"
 		staleMember = `set /brokers/topics/t/partitions/0/state {"controller_epoch":1,"leader":1,"version":1,"leader_epoch":0,"isr":[1,2]}`
