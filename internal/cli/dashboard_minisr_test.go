@@ -14,15 +14,12 @@ func startDevDashboard(t *testing.T, args ...string) dashboardClient {
 
 func (d dashboardClient) wantMinISR(partition string, minISR int, condition string) {
 	d.t.Helper()
-	var row struct {
-		MinISR    int `json:"min_isr"`
-		Condition string
-	}
+	var row struct{ Condition string }
 	d.await("/api/v1/partitions?topic=orders", `"leader_epoch":0`)
 	d.await("/api/v1/partitions/"+partition, fmt.Sprintf(`"min_isr":%d,`, minISR)) // a new leader has yet to read its topic's settings
 	d.decode("/api/v1/partitions/"+partition, &row)
-	if row.MinISR != minISR || row.Condition != condition {
-		d.t.Errorf("%s has the minimum %d and is %s, want %d and %s", partition, row.MinISR, row.Condition, minISR, condition)
+	if row.Condition != condition {
+		d.t.Errorf("%s is %s, want %s", partition, row.Condition, condition)
 	}
 }
 

@@ -52,6 +52,7 @@ func (s *Server) examine(ctx context.Context) {
 		return
 	}
 	defer s.findings.set(nil, false)
+	defer s.forgetUnnotified()
 	var seen seenBrokers
 	var notifications overview.Notifications
 	var since map[[2]string]time.Time // nil at the first look, which has nothing to wait for
@@ -91,10 +92,11 @@ func (s *Server) judge(ctx context.Context, seen *seenBrokers, notifications *ov
 		options.Source.Kind = "snapshot" // it may be old, so doctor withholds the commands that write
 	}
 	err := s.o.Source.Look(ctx, 0, func(v mirror.View) {
-		if ok = v.Cluster != nil; ok {
-			if live {
-				s.findUnnotified(ctx, v.Cluster, notifications)
-			}
+		if ok = v.Cluster != nil; ok && live {
+			s.findUnnotified(ctx, v.Cluster, notifications)
+		}
+		s.endSearch()
+		if ok {
 			began := time.Now()
 			options.CorrectMinISR = s.knowledge.get().Correction(v.Cluster)
 			options.Seen = seen.add(v.Cluster, s.o.Events)

@@ -3,6 +3,7 @@ package dashboard
 import (
 	"maps"
 	"sync"
+	"sync/atomic"
 
 	"github.com/zkcontroller/zkcontroller/internal/dashboard/overview"
 )
@@ -13,6 +14,8 @@ type knowledge struct {
 	mu      sync.Mutex
 	latest  *overview.Knowledge
 	applied signal // what the brokers apply has changed
+
+	searched atomic.Bool // for missing notifications, since the audience came
 }
 
 func (k *knowledge) get() *overview.Knowledge {
@@ -34,10 +37,10 @@ func (k *knowledge) setApplied(applied overview.Applied) (changed bool) {
 	return true
 }
 
-func (k *knowledge) setUnnotified(znodes map[string]int64) (changed bool) {
+func (k *knowledge) setUnnotified(znodes map[string]overview.SilentWrite) (changed bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if maps.Equal(k.latest.Unnotified, znodes) {
+	if maps.EqualFunc(k.latest.Unnotified, znodes, overview.SilentWrite.Same) {
 		return false
 	}
 	next := *k.latest

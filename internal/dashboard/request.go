@@ -141,6 +141,9 @@ func (s *Server) look(q *request, f func(sight) error) (err error) {
 	ctx, cancel := context.WithTimeout(q.Context(), q.patience)
 	defer cancel()
 	s.awaitSample(ctx)
+	if live := s.o.Source.Changed() != nil; live {
+		s.derived.await(ctx, q.patience, s.knowledge.searched.Load)
+	}
 	failed := s.o.Source.Look(ctx, q.at, func(v mirror.View) {
 		if v.Cluster == nil {
 			err = cmp.Or(v.Err, errLoading)

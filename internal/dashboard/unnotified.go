@@ -21,6 +21,19 @@ func (s *Server) findUnnotified(ctx context.Context, c *zkmeta.Cluster, notifica
 	})
 }
 
+// endSearch lets the requests go on that wait for the first search, even if it has failed or was not needed.
+func (s *Server) endSearch() {
+	if !s.knowledge.searched.Swap(true) {
+		s.derived.raise()
+	}
+}
+
+// forgetUnnotified is for when nobody looks. A notification may then come and be deleted unseen.
+func (s *Server) forgetUnnotified() {
+	s.knowledge.searched.Store(false)
+	s.knowledge.setUnnotified(nil)
+}
+
 // unnotifiedView warns of settings whose minimum ISR may not be in force.
 type unnotifiedView struct {
 	links

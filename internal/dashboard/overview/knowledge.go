@@ -15,8 +15,8 @@ import (
 type Knowledge struct {
 	Statics Statics
 	Applied Applied
-	// Unnotified has the settings znodes whose last write no notification has followed, with the zxid of that write.
-	Unnotified map[string]int64
+	// Unnotified has the settings znodes whose last write no notification has followed.
+	Unnotified map[string]SilentWrite
 }
 
 // Applied has the min.insync.replicas in force on the brokers of this process, by topic.
@@ -37,8 +37,7 @@ func (k *Knowledge) Correction(c *zkmeta.Cluster) inforce.Correction {
 
 // unnotified returns a znode that decides on a topic's minimum ISR and that a leader may not have read, or "".
 func (k *Knowledge) unnotified(c *zkmeta.Cluster, t *zkmeta.Topic, leader kafka.BrokerID) string {
-	b := c.Broker(leader)
-	if len(k.Unnotified) == 0 || b == nil {
+	if len(k.Unnotified) == 0 || c.Broker(leader) == nil {
 		return ""
 	}
 	paths := []string{zkpaths.TopicConfigPath(t.Name)}
@@ -50,7 +49,7 @@ func (k *Knowledge) unnotified(c *zkmeta.Cluster, t *zkmeta.Topic, leader kafka.
 		paths = append(paths, zkpaths.BrokerConfigPath(leader), zkpaths.ConfigBrokers+"/"+zkpaths.DefaultEntity)
 	}
 	for _, path := range paths {
-		if k.Unnotified[path] > b.Stat.Czxid { // a broker reads all its settings when it starts
+		if slices.Contains(k.Unnotified[path].missedBy, leader) {
 			return path
 		}
 	}

@@ -93,6 +93,24 @@ func TestRestartedLeaderHasReadItsSettings(t *testing.T) {
 	e.want(0, 2, UnderMinISR, Unnotified{logSettings, 1, 2, 0})
 }
 
+func TestNewSessionOfALeaderProvesNothing(t *testing.T) {
+	e, mark := newEdited(t), Unnotified{logSettings, 2, 2, 0}
+	e.setMinISR(logSettings, "2")
+	e.want(0, 0, UnderReplicated, mark)
+	e.Delete(zkpaths.BrokerPath(11))
+	e.Broker(11, "a")
+	e.want(0, 0, UnderReplicated, mark)
+}
+
+func TestLaterWriteDoesNotInheritAMark(t *testing.T) {
+	e := newEdited(t)
+	e.setMinISR(logSettings, "3")
+	e.want(0, 0, UnderReplicated, Unnotified{logSettings, 2, 3, 0})
+	e.setMinISR(logSettings, "2")
+	e.Delete(e.notify("topics/log"))
+	e.want(time.Hour, 2, UnderMinISR)
+}
+
 func TestBrokersDefaultCountsWhereNothingOverridesIt(t *testing.T) {
 	e := newEdited(t)
 	e.setMinISR(allBrokers, "2")

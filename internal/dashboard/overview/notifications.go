@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -23,11 +24,21 @@ type notification struct {
 	zxid  int64
 }
 
+// SilentWrite is a write of a settings znode that no notification has followed.
+type SilentWrite struct {
+	zxid int64
+	// missedBy has the brokers that ran then. A later registration of theirs proves no restart: it may be a new session.
+	missedBy []kafka.BrokerID
+}
+
+// Same reports whether both are one write.
+func (w SilentWrite) Same(other SilentWrite) bool { return w.zxid == other.zxid }
+
 // Unnotified returns the value for Knowledge.Unnotified. earlier is its last result.
 //
 // Brokers delete old notifications, so most settings of a cluster have none. A znode counts only if its notification
 // could not have been deleted yet, and from then on until one comes.
-func (n *Notifications) Unnotified(ctx context.Context, src zkmeta.Source, c *zkmeta.Cluster, earlier map[string]int64, now time.Time) (map[string]int64, error) {
+func (n *Notifications) Unnotified(ctx context.Context, src zkmeta.Source, c *zkmeta.Cluster, earlier map[string]SilentWrite, now time.Time) (map[string]SilentWrite, error) {
 	written := rewrittenSettings(c)
 	if len(written) == 0 {
 		return nil, nil
@@ -40,15 +51,29 @@ func (n *Notifications) Unnotified(ctx context.Context, src zkmeta.Source, c *zk
 		latest[notice.znode] = max(latest[notice.znode], notice.zxid)
 		oldest = min(oldest, notice.zxid)
 	}
-	unnotified := map[string]int64{}
+	unnotified := map[string]SilentWrite{}
 	for path, stat := range written {
 		notified := latest[path] >= stat.Mzxid // equal if one transaction wrote both
 		wouldBeKept := oldest < stat.Mzxid || now.Sub(time.UnixMilli(stat.Mtime)) < notificationLifetime
-		if !notified && (wouldBeKept || earlier[path] != 0) {
-			unnotified[path] = stat.Mzxid
+		switch {
+		case notified:
+		case earlier[path].zxid == stat.Mzxid:
+			unnotified[path] = earlier[path]
+		case wouldBeKept:
+			unnotified[path] = SilentWrite{stat.Mzxid, registeredBefore(c, stat.Mzxid)}
 		}
 	}
 	return unnotified, nil
+}
+
+// registeredBefore leaves out the later brokers, because a broker reads all its settings when it starts.
+func registeredBefore(c *zkmeta.Cluster, zxid int64) (ids []kafka.BrokerID) {
+	for _, b := range c.Brokers {
+		if b.Stat.Czxid < zxid {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
 }
 
 // rewrittenSettings returns the settings znodes that need a notification. Those that precede their topic need none.
