@@ -197,8 +197,9 @@ func columnsOf(v *mapView, now sight) (brokers []kafka.BrokerID, listed bool) {
 }
 
 type partitionsView struct {
-	Map    *mapView
-	Broker []brokerView // the one that the map is filtered by
+	Map        *mapView
+	Broker     []brokerView   // the one that the map is filtered by
+	Unnotified unnotifiedView // the filter "below min ISR" misses partitions whose minimum is unknown
 }
 
 func (s *Server) partitionsPage(q *request) (*page, error) {
@@ -208,6 +209,7 @@ func (s *Server) partitionsPage(q *request) (*page, error) {
 			return err
 		}
 		v.Map.Conditions = overview.Conditions()
+		v.Unnotified = s.unnotifiedView(q, now.Summary.Unnotified)
 		if v.Map.Query.Broker != nil {
 			v.Broker = slicesx.Filter(s.brokerViews(q, now), func(b brokerView) bool { return b.ID == *v.Map.Query.Broker })
 		}

@@ -22,6 +22,9 @@ func TestFindingsGoByTheMinISRInForce(t *testing.T) {
 	if has(separate, finding) || !has(separate, `"stored":2,"in_force":0`) {
 		t.Errorf("without a notification: %s", separate.get("/api/v1/cluster"))
 	}
+	if page := separate.get("/partitions?condition=under-min-isr"); !strings.Contains(page, zkpaths.TopicConfigPath("orders")) {
+		t.Errorf("the filter does not say why it finds nothing: %s", page)
+	}
 
 	d.zk.Set(zkpaths.ConfigChangePrefix+"0000000099", zkpaths.EncodeConfigChange(zkpaths.ConfigChange{EntityPath: "topics/orders"}))
 	for _, s := range []site{d.site, separate} {

@@ -82,6 +82,7 @@ func TestOldSettingsMayHaveLostTheirNotification(t *testing.T) {
 	e := newEdited(t)
 	e.setMinISR(logSettings, "2")
 	e.want(15*time.Minute, 2, UnderMinISR)
+	e.notifications = Notifications{} // another dashboard, which is opened earlier
 	e.want(14*time.Minute, 0, UnderReplicated, Unnotified{logSettings, 2, 2, 0})
 }
 
@@ -166,4 +167,19 @@ func TestOnlyLedPartitionsOfLastingTopicsAreMarked(t *testing.T) {
 	if got := s.Health(nil).Says; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestWriteThatKeepsTheMinISRNeedsNoNotification(t *testing.T) {
+	e := newEdited(t)
+	e.setMinISR(logSettings, "2")
+	e.notify("topics/log")
+	e.want(0, 2, UnderMinISR)
+	e.Set(logSettings, zkpaths.EncodeConfig(map[string]string{"min.insync.replicas": "2", "retention.ms": "1"}))
+	e.Set("/config/topics/pay", zkpaths.EncodeConfig(map[string]string{"retention.ms": "1"}))
+	e.want(0, 2, UnderMinISR)
+
+	e.Set(logSettings, zkpaths.EncodeConfig(nil))
+	e.want(0, 0, UnderReplicated, Unnotified{logSettings, 2, 0, 0})
+	e.setMinISR(logSettings, "2") // a broker may have read the value in between
+	e.want(0, 0, UnderReplicated, Unnotified{logSettings, 2, 2, 0})
 }

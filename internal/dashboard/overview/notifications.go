@@ -2,10 +2,12 @@ package overview
 
 import (
 	"context"
+	"iter"
 	"math"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -15,8 +17,9 @@ const notificationLifetime = 15 * time.Minute
 
 // Notifications follows /config/changes, to find the settings that were written without one.
 type Notifications struct {
-	parent int64                   // the czxid of /config/changes, since a new one uses the same names again
-	byPath map[string]notification // they never change, so each is read once
+	parent  int64                   // the czxid of /config/changes, since a new one uses the same names again
+	byPath  map[string]notification // they never change, so each is read once
+	minISRs map[string]string       // by settings znode, at the last call of Unnotified
 }
 
 type notification struct {
@@ -37,22 +40,33 @@ func (w SilentWrite) Same(other SilentWrite) bool { return w.zxid == other.zxid 
 // Unnotified returns the value for Knowledge.Unnotified. earlier is its last result.
 //
 // Brokers delete old notifications, so most settings of a cluster have none. A znode counts only if its notification
-// could not have been deleted yet, and from then on until one comes.
+// could not have been deleted yet, and from then on until one comes. A write that keeps the minimum ISR does not count.
 func (n *Notifications) Unnotified(ctx context.Context, src zkmeta.Source, c *zkmeta.Cluster, earlier map[string]SilentWrite, now time.Time) (map[string]SilentWrite, error) {
-	written := rewrittenSettings(c)
-	if len(written) == 0 {
-		return nil, nil
+	minISRs := map[string]string{}
+	doubtful := map[string]zkpaths.Stat{}
+	for z := range settingsOf(c) {
+		if z.minISR != "" {
+			minISRs[z.path] = z.minISR
+		}
+		_, marked := earlier[z.path]
+		if z.needsNotification && (marked || z.minISR != n.minISRs[z.path]) {
+			doubtful[z.path] = z.stat
+		}
 	}
-	if err := n.read(ctx, src); err != nil {
-		return nil, err
+	if len(doubtful) > 0 {
+		if err := n.read(ctx, src); err != nil {
+			return nil, err
+		}
 	}
+	n.minISRs = minISRs
+
 	latest, oldest := map[string]int64{}, int64(math.MaxInt64)
 	for _, notice := range n.byPath {
 		latest[notice.znode] = max(latest[notice.znode], notice.zxid)
 		oldest = min(oldest, notice.zxid)
 	}
 	unnotified := map[string]SilentWrite{}
-	for path, stat := range written {
+	for path, stat := range doubtful {
 		notified := latest[path] >= stat.Mzxid // equal if one transaction wrote both
 		wouldBeKept := oldest < stat.Mzxid || now.Sub(time.UnixMilli(stat.Mtime)) < notificationLifetime
 		switch {
@@ -76,20 +90,30 @@ func registeredBefore(c *zkmeta.Cluster, zxid int64) (ids []kafka.BrokerID) {
 	return ids
 }
 
-// rewrittenSettings returns the settings znodes that need a notification. Those that precede their topic need none.
-func rewrittenSettings(c *zkmeta.Cluster) map[string]zkpaths.Stat {
-	written := map[string]zkpaths.Stat{}
-	for i := range c.Topics {
-		if t := &c.Topics[i]; t.Config.Stat.Mzxid > t.Stat.Czxid {
-			written[zkpaths.TopicConfigPath(t.Name)] = t.Config.Stat
+type settingsZnode struct {
+	path              string
+	stat              zkpaths.Stat
+	minISR            string // "" if it has none
+	needsNotification bool   // settings that precede their topic need none
+}
+
+// settingsOf yields the settings znodes of topics and brokers.
+func settingsOf(c *zkmeta.Cluster) iter.Seq[settingsZnode] {
+	return func(yield func(settingsZnode) bool) {
+		of := func(path string, config *zkmeta.Value[map[string]string], since int64) settingsZnode {
+			return settingsZnode{path, config.Stat, config.Payload[setting.MinISRKey], config.Stat.Mzxid > since}
+		}
+		for i := range c.Topics {
+			if t := &c.Topics[i]; !yield(of(zkpaths.TopicConfigPath(t.Name), &t.Config, t.Stat.Czxid)) {
+				return
+			}
+		}
+		for name, config := range c.BrokerConfigs {
+			if !yield(of(zkpaths.ConfigBrokers+"/"+name, config, 0)) {
+				return
+			}
 		}
 	}
-	for name, config := range c.BrokerConfigs {
-		if config.Stat.Mzxid != 0 {
-			written[zkpaths.ConfigBrokers+"/"+name] = config.Stat
-		}
-	}
-	return written
 }
 
 // read brings n up to date. It fails if any notification cannot be read, since that may be the one that is looked for.
