@@ -11,6 +11,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // A hold keeps a reassignment from ending: its new replicas fetch nothing. It is not the fault pause, because a
@@ -120,15 +121,29 @@ func (c *Cluster) sendHeldReplicas(tp kafka.TopicPartition) {
 func (c *Cluster) watchPlan(h *hold) {
 	ctx, cancel := ctxtime.UntilClosed(context.Background(), c.closing, errkind.ErrStopping)
 	defer cancel()
+	checked := planZxids{topic: -1}
 	_ = c.Poll(ctx, func() (bool, error) { // it fails only when the cluster is closed
 		select {
 		case <-h.ended:
 			return true, nil
 		default:
-			c.endOutdatedHolds(h.tp)
-			return false, nil
 		}
+		// Decoding the znodes at every poll would be slow for a topic with many holds.
+		if zxids := c.planZxids(h.tp.Topic); zxids != checked {
+			checked = zxids
+			c.endOutdatedHolds(h.tp)
+		}
+		return false, nil
 	})
+}
+
+// planZxids are the last writes of the znodes that runningTarget reads; 0 for one that is missing.
+type planZxids struct{ topic, plan int64 }
+
+func (c *Cluster) planZxids(topic string) planZxids {
+	_, assignment, _ := c.znode(zkpaths.TopicPath(topic))
+	_, plan, _ := c.znode(zkpaths.ReassignPartitions)
+	return planZxids{assignment.Mzxid, plan.Mzxid}
 }
 
 // endOutdatedHolds ends the holds of a partition whose plan is no longer being carried out.
