@@ -2,7 +2,7 @@
 #
 #   docker build -t zkcontroller .                                          # needs only Docker
 #   make image-binary && docker build --target prebuilt -t zkcontroller .   # needs no other image
-ARG GO_IMAGE=golang:1.26
+ARG GO_IMAGE=golang:1.27
 
 # There is no mkdir in scratch, and WORKDIR makes folders that belong to root.
 FROM scratch AS folders

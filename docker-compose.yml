@@ -89,7 +89,7 @@ services:
       context: .
       target: ${IMAGE_TARGET:-compiled}
       args:
-        GO_IMAGE: ${GO_IMAGE:-golang:1.26}
+        GO_IMAGE: ${GO_IMAGE:-golang:1.27}
     depends_on:
       zookeeper:
         condition: service_healthy

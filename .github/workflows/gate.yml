@@ -41,7 +41,7 @@ jobs:
           docker run --name gate --privileged --cgroupns host --volume /var/lib/docker --init \
             --volume "$PWD:/checkout:ro" --volume "$(dirname "$(command -v node)")/..:/opt/node:ro" \
             --env LONG_TARGET --env LANG=C.UTF-8 --env DOCKERD_LOG=/src/.cache/test/dockerd.log \
-            golang:1.26-bookworm sh -ec '
+            golang:1.27-bookworm sh -ec '
               cp -R /checkout /src
               cd /src
               PATH=/opt/node/bin:$PATH

@@ -150,7 +150,7 @@ case $#:${1:-} in
   ;;
 1:install)
   install=yes JAVADOC=no GPG_KEY='' go=${GO:-go}
-  command -v "$go" >/dev/null || die "go is missing; install Go 1.26 or later from https://go.dev/dl/"
+  command -v "$go" >/dev/null || die "go is missing; install Go 1.27 or later from https://go.dev/dl/"
   check_jdk
   dir=$work/zkcontroller_$($go env GOHOSTOS)_$($go env GOHOSTARCH)
   # With the Makefile's flags, Go reuses the packages that make has compiled.

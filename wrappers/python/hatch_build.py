@@ -15,12 +15,12 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-# The program is static, so it runs with any C library. Go 1.26 needs macOS 12.
+# The program is static, so it runs with any C library. Go 1.27 needs macOS 13.
 PLATFORMS = {
     "linux_amd64": "manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64",
     "linux_arm64": "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64",
-    "darwin_amd64": "macosx_12_0_x86_64",
-    "darwin_arm64": "macosx_12_0_arm64",
+    "darwin_amd64": "macosx_13_0_x86_64",
+    "darwin_arm64": "macosx_13_0_arm64",
     "windows_amd64": "win_amd64",
 }
 
@@ -59,7 +59,7 @@ def go(*args: str) -> str:
     if not command:
         raise SystemExit(
             "zkcontroller: this package compiles its program, but go is not on the PATH; "
-            "install Go 1.26 or later from https://go.dev/dl/"
+            "install Go 1.27 or later from https://go.dev/dl/"
         )
     env = {**os.environ, "CGO_ENABLED": "0", "GOOS": "", "GOARCH": ""}
     result = subprocess.run([command, *args], cwd=root, env=env, stdout=subprocess.PIPE, text=True, check=False)

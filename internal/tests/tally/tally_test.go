@@ -12,7 +12,7 @@ func TestSummaryCountsSkips(t *testing.T) {
 	t.Setenv("ZKC_ZOOKEEPER", "127.0.0.1:1") // which tests must not see
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":           "module m\ngo 1.26\n",
+		"go.mod":           "module m\ngo 1.27\n",
 		"empty/a.go":       "package empty\n",
 		"broken/a_test.go": "package broken\nvar x int = \"\"\n",
 		"a/a_test.go": `package a

@@ -158,8 +158,8 @@ func TestWheelsOfAllPlatforms(t *testing.T) {
 	tags := map[string]string{
 		"linux_amd64":   "manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64",
 		"linux_arm64":   "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64",
-		"darwin_amd64":  "macosx_12_0_x86_64",
-		"darwin_arm64":  "macosx_12_0_arm64",
+		"darwin_amd64":  "macosx_13_0_x86_64",
+		"darwin_arm64":  "macosx_13_0_arm64",
 		"windows_amd64": "win_amd64",
 	}
 	if _, err := buildWheels(dir, "v1.2.3-rc.1", slices.Collect(maps.Keys(tags))...); err != nil {
