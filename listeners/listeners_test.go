@@ -75,13 +75,13 @@ func TestEvent(t *testing.T) {
 
 		"/isr_change_notification": {events.ISRChangeNotification{}, events.ISRChangeNotification{},
 			nil, events.ISRChangeNotification{}},
-		"/isr_change_notification/isr_change_0000000000":              {},
-		"/log_dir_event_notification":                                 {events.LogDirEvent{}, events.LogDirEvent{}, nil, events.LogDirEvent{}},
-		"/log_dir_event_notification/log_dir_event_0000000000":        {},
-		"/config/changes":                                             {events.ConfigChange{}, events.ConfigChange{}, nil, events.ConfigChange{}},
-		"/config/topics":                                              {},
-		"/config/changes/config_change_0000000000":                    {},
-		"/cluster/id":                                                 {},
+		"/isr_change_notification/isr_change_0000000000":       {},
+		"/log_dir_event_notification":                          {events.LogDirEvent{}, events.LogDirEvent{}, nil, events.LogDirEvent{}},
+		"/log_dir_event_notification/log_dir_event_0000000000": {},
+		"/config/changes": {events.ConfigChange{}, events.ConfigChange{}, nil, events.ConfigChange{}},
+		"/config/topics":  {},
+		"/config/changes/config_change_0000000000": {},
+		"/cluster/id": {},
 		"/brokers/topics/" + strings.Repeat("a", 249) + "/partitions": {},
 	} {
 		for i, typ := range types {

@@ -33,11 +33,11 @@ func TestBrokersOfHortonworksAreLive(t *testing.T) {
 		g.Set(zkpaths.BrokerPath(id), fmt.Appendf(nil, `{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"1","endpoints":["PLAINTEXTSASL://w%d.test:6667"]}`, id))
 	}
 	wantFromTree(t, g, map[string]string{
-		"doctor --confirm 0 --probe=false": "0 errors, 0 warnings",
-		"status":                           "w13.test:6667",
-		"zk get /brokers/ids/13":           "broker 13 at PLAINTEXTSASL://w13.test:6667",
-		"rehearse stop 13 --probe=false":   "log-1",
-		"reassign generate --topics log --replication-factor 3":                     `"topic":"log"`,
+		"doctor --confirm 0 --probe=false":                      "0 errors, 0 warnings",
+		"status":                                                "w13.test:6667",
+		"zk get /brokers/ids/13":                                "broker 13 at PLAINTEXTSASL://w13.test:6667",
+		"rehearse stop 13 --probe=false":                        "log-1",
+		"reassign generate --topics log --replication-factor 3": `"topic":"log"`,
 		"topics create --topic new --partitions 1 --replication-factor 3 --dry-run": "new",
 	})
 }
