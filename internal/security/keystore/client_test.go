@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -66,6 +67,23 @@ func TestStoresOfKeytoolAndOpenSSL(t *testing.T) {
 				t.Errorf("%s: %v", own.Leaf.Subject, err)
 			}
 		})
+	}
+}
+
+func TestTrustStoreWithoutPasswordMustBeWhole(t *testing.T) {
+	data, err := os.ReadFile("testdata/trust.jks")
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "trust.jks")
+	withNewline := append(data, '\n')
+	for size := range len(withNewline) + 1 {
+		if err := os.WriteFile(path, withNewline[:size], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := load(keystore.Kafka, "truststore.location="+path); (err == nil) != (size >= len(data)) {
+			t.Errorf("with %d of %d bytes: %v", size, len(data), err)
+		}
 	}
 }
 

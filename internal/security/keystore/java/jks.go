@@ -2,6 +2,7 @@ package java
 
 import (
 	"bytes"
+	"crypto/sha1"
 	"crypto/x509"
 	"errors"
 	"slices"
@@ -15,6 +16,18 @@ import (
 func loadJKS(data []byte, password string) (jks.KeyStore, error) {
 	store := jks.New(jks.WithOrderedAliases(), jks.WithCaseExactAliases())
 	return store, explain(store.Load(bytes.NewReader(data), jksPassword(password)))
+}
+
+// withEmptyPassword gives a store the digest of the empty password. Java checks no digest if it has no password,
+// but the library always does. It returns a damaged store as it is.
+func withEmptyPassword(data []byte) []byte {
+	rest := bytes.NewReader(data)
+	if err := jks.New().Load(rest, nil); !errors.Is(explain(err), keystore.ErrPassword) {
+		return data
+	}
+	entries := data[:len(data)-rest.Len()-sha1.Size]
+	digest := sha1.Sum(slices.Concat([]byte("Mighty Aphrodite"), entries)) // the format's fixed salt
+	return slices.Concat(entries, digest[:])
 }
 
 // jksPassword returns Latin-1, because the library takes each byte for one Java character.
@@ -57,8 +70,11 @@ func jksKey(data []byte, password, keyPassword string) (key any, chain []*x509.C
 // It skips those that Go cannot parse, which copies of Java's cacerts contain.
 // Like Java, it needs no password.
 func jksRoots(data []byte, password string) ([]*x509.Certificate, error) {
+	if password == "" {
+		data = withEmptyPassword(data)
+	}
 	store, err := loadJKS(data, password)
-	if err != nil && (password != "" || !errors.Is(err, keystore.ErrPassword)) {
+	if err != nil {
 		return nil, err
 	}
 	var roots []*x509.Certificate
