@@ -185,6 +185,7 @@ func flagUsages(flags *pflag.FlagSet) string {
 	const column = 28
 	var list strings.Builder
 	for line := range strings.Lines(flags.FlagUsages()) {
+		line = strings.Replace(line, "[=true|false]", "", 1) // it would push most switches onto two lines
 		head := regexp.MustCompile(`^ +(-\w, )?--\S+( \S+)*`).FindString(line)
 		text := strings.TrimSpace(line[len(head):])
 		if len(head)+2 > column {
