@@ -1,7 +1,5 @@
-// Package jsonerr explains why JSON cannot be decoded, in the same words with every release of Go.
-//
-// Go 1.27 has rebuilt encoding/json. Its errors have the old types, but other messages, offsets and
-// field paths. So use this package for any JSON that people write.
+// Package jsonerr explains why JSON cannot be decoded. Use it for any JSON that people write, because the
+// messages of encoding/json name Go's types, and change between releases.
 package jsonerr
 
 import (
@@ -41,12 +39,12 @@ func TrimMark(text []byte) []byte {
 }
 
 // Locate returns the offset of the first byte that keeps text from being one JSON value. If text is
-// valid or only cut off, it returns len(text). In a malformed \u escape, Go 1.27 points to the escape's end.
+// valid or only cut off, it returns len(text). In a malformed \u escape, it points to the escape's end.
 func Locate(text []byte) int {
 	d := json.NewDecoder(bytes.NewReader(text))
 	err := d.Decode(new(json.RawMessage))
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
-		// The offset lies behind that byte, and from Go 1.27 on behind its whole character.
+		// The offset lies behind that byte's whole character.
 		_, size := utf8.DecodeLastRune(text[:e.Offset])
 		return int(e.Offset) - size
 	}
@@ -57,10 +55,10 @@ func Locate(text []byte) int {
 }
 
 // Field returns the field of the outermost object in which the error lies, or "" if that object is
-// at fault itself. The rest of the path has indexes and map keys only from Go 1.27 on.
+// at fault itself.
 func Field(e *json.UnmarshalTypeError) string {
 	field, _, _ := strings.Cut(e.Field, ".")
-	return strings.ToLower(field) // it is spelled as in the struct or as in the text, by release
+	return strings.ToLower(field) // it is spelled as in the text, in any case
 }
 
 func describeType(t reflect.Type) string {

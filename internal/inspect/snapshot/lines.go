@@ -124,7 +124,7 @@ func explainLine(text []byte, err error) error {
 
 // explainJSON words a decoding error without the names of Go types.
 func explainJSON(err error) error {
-	if e, ok := errors.AsType[base64.CorruptInputError](err); ok { // Go 1.27 wraps it in a type error
+	if e, ok := errors.AsType[base64.CorruptInputError](err); ok { // first, since a type error wraps it
 		return e
 	}
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
