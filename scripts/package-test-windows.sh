@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # package-test-windows.sh archive|wheel|jars tests one of the Windows packages in dist/. Run it on Windows, in Git Bash.
-# It needs Python, and also Go for the archive, and a JDK and Maven for the jars.
+# It needs Python, and also Go for the archive, and JDK 25 and Maven 3.10 for the jars.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 calls=internal/node/fixture/testdata/calls.txt
@@ -26,7 +26,7 @@ jars)
   for pom in "$work"/repository/io/github/zkcontroller/zkcontroller-{junit,windows-amd64}/*/*.pom; do
     classpath+=";${pom%.pom}.jar"
   done
-  javac -encoding UTF-8 -cp "$classpath" -d "$work/classes" wrappers/java/src/test/java/io/github/zkcontroller/tests/*.java
+  javac -cp "$classpath" -d "$work/classes" wrappers/java/src/test/java/io/github/zkcontroller/tests/*.java
   java -cp "$classpath" -Dcalls.table=$calls org.junit.platform.console.ConsoleLauncher execute --fail-if-no-tests \
     --select-class=io.github.zkcontroller.tests.{Cluster,Aim,Extension,Calls,Mocks}Test
   ;;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the JUnit extension and the Spring adapter (docs/testing.md).
-# Needs Maven and a JDK, 17 or later. On Windows, run it in Git Bash.
+# Needs JDK 25 and Maven 3.10, or later ones. On Windows, run it in Git Bash.
 #   build.sh OUTDIR VERSION DIR...  writes OUTDIR/zkcontroller_VERSION_maven.tar.gz, a Maven repository.
 #                                   Each DIR is named ..._OS_ARCH and holds the program and its licenses.
 #                                   GPG_KEY names the key that signs the files. JAVADOC=no leaves out the Javadoc jars.
@@ -22,8 +22,16 @@ die() {
 }
 
 for program in mvn javac jar; do
-  command -v $program >/dev/null || die "$program is missing; install Maven and a JDK (on Debian: make deps)"
+  command -v $program >/dev/null || die "$program is missing; install JDK 25 and Maven 3.10"
 done
+found=$(javac -version 2>&1) || true
+if ! [[ $found =~ javac\ ([0-9]+) ]] || ((BASH_REMATCH[1] < 25)); then
+  die "install JDK 25 or later, and put it first in PATH; javac -version says: $found"
+fi
+found=$(mvn -B -version 2>&1) || true
+if ! [[ $found =~ Apache\ Maven\ ([0-9]+)\.([0-9]+) ]] || ((BASH_REMATCH[1] * 100 + BASH_REMATCH[2] < 310)); then
+  die "install Maven 3.10 or later, and put it first in PATH; mvn -version says: $found"
+fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 separator=:
@@ -61,7 +69,7 @@ classpath() {
 # compile FOLDER OUTDIR compiles the sources below a folder against $libraries. The JVM's flags suit a short run.
 compile() {
   find "$1" -name '*.java' -exec javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC \
-    --release 11 -encoding UTF-8 -g -parameters -Xlint:all -Werror -cp "$libraries" -d "$2" {} +
+    --release 25 -g -parameters -Xlint:all -Werror -cp "$libraries" -d "$2" {} +
 }
 
 # library NAME LICENSES_DIR turns src/NAME into the folder $work/NAME, $work/NAME-sources.jar and $work/NAME-javadoc.jar.
@@ -72,7 +80,7 @@ library() {
   cp "$2"/{LICENSE,NOTICE} "$classes/META-INF"
   jar cf "$classes-sources.jar" -C "$src/java" . -C "$classes" META-INF
   if [ "${JAVADOC:-}" != no ]; then
-    javadoc -quiet --release 11 -encoding UTF-8 -notimestamp -Xdoclint:all,-missing -cp "$libraries" \
+    javadoc -quiet --release 25 -notimestamp -Xdoclint:all,-missing -cp "$libraries" \
       -sourcepath "$src/java" -d "$classes-javadoc" -subpackages $group
     jar cf "$classes-javadoc.jar" -C "$classes-javadoc" .
   fi
@@ -133,16 +141,9 @@ profile() {
 EOF
 }
 
-check_jdk() {
-  local release
-  release=$(javac -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')
-  [ "${release:-0}" -ge 17 ] || die "Spring's libraries need JDK 17 or later, but this is $(javac -version 2>&1)"
-}
-
 install=
 case $#:${1:-} in
 1:ready)
-  check_jdk
   check_key
   command -v javadoc >/dev/null || die "javadoc is missing; install a whole JDK"
   classpath >/dev/null
@@ -151,7 +152,6 @@ case $#:${1:-} in
 1:install)
   install=yes JAVADOC=no GPG_KEY='' go=${GO:-go}
   command -v "$go" >/dev/null || die "go is missing; install Go 1.27 or later from https://go.dev/dl/"
-  check_jdk
   dir=$work/zkcontroller_$($go env GOHOSTOS)_$($go env GOHOSTARCH)
   # With the Makefile's flags, Go reuses the packages that make has compiled.
   version=$(cd "$here/../.." &&
@@ -192,7 +192,7 @@ done
 libraries=$(classpath)
 library main "$1"
 # The POM does not name JUnit or Spring, so that it cannot change the versions that a project uses.
-artifact zkcontroller-junit "$work"/main{,-sources.jar,-javadoc.jar} "A Kafka cluster for JUnit 5 tests" "
+artifact zkcontroller-junit "$work"/main{,-sources.jar,-javadoc.jar} "A Kafka cluster for JUnit tests" "
   <profiles>$profiles
   </profiles>"
 libraries+=$separator$work/main

@@ -45,10 +45,18 @@ func TestJUnit(t *testing.T) {
 	classpath := withoutProgram + ":" + jar(platform)
 	sources, err := filepath.Glob(filepath.Join(wrapper, "src/test/java", group, "tests/*.java"))
 	must(t, err)
-	run(t, project, "javac", append([]string{"-J" + quickJVM[0], "-encoding", "UTF-8", "-cp", classpath, "-d", classes}, sources...)...)
+	run(t, project, "javac", append([]string{"-J" + quickJVM[0], "-cp", classpath, "-d", classes}, sources...)...)
 
 	hideGo(t)
-	t.Run("page", func(t *testing.T) { testPage(t, project, cache, version) })
+	pom := pageBlock(t, "docs/libraries.md", "Java", "xml", version)
+	t.Run("page", func(t *testing.T) { testPage(t, pom, cache, version) })
+	t.Run("oldest JUnit", func(t *testing.T) {
+		old := regexp.MustCompile(`(junit-jupiter</artifactId><version>)[^<]+`).ReplaceAllString(pom, "${1}5.9.0")
+		if old == pom {
+			t.Fatalf("the POM does not name junit-jupiter:\n%s", pom)
+		}
+		testPage(t, old, cache, version)
+	})
 	t.Run("methods and annotation", func(t *testing.T) { testSuite(t, classpath) })
 	t.Run("killed JVM", func(t *testing.T) { testKilled(t, classpath) })
 	t.Run("missing artifact", func(t *testing.T) {
@@ -93,10 +101,11 @@ func mavenCache(t *testing.T) string {
 	return cache
 }
 
-// testPage runs the test of docs/testing.md with the POM of docs/libraries.md.
-func testPage(t *testing.T, project, cache, version string) {
+// testPage runs the test of docs/testing.md with a POM.
+func testPage(t *testing.T, pom, cache, version string) {
+	project := t.TempDir()
 	must(t, os.MkdirAll(filepath.Join(project, "src/test/java"), 0o755))
-	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pageBlock(t, "docs/libraries.md", "Java", "xml", version)), 0o644))
+	must(t, os.WriteFile(filepath.Join(project, "pom.xml"), []byte(pom), 0o644))
 	must(t, os.WriteFile(filepath.Join(project, "src/test/java/OrdersTest.java"), []byte(pageBlock(t, "docs/testing.md", "Java", "java", version)), 0o644))
 	if out := run(t, project, "mvn", "-B", "-Dmaven.repo.local="+cache, "test"); !strings.Contains(out, "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") {
 		t.Errorf("the test did not run:\n%s", out)
@@ -109,7 +118,6 @@ func testSuite(t *testing.T, classpath string) {
 	closed := testenv.FreePort(t)
 	tmp := t.TempDir()
 	out, err := java(t, tmp, classpath, "-Dhttp.proxyHost=127.0.0.1", fmt.Sprint("-Dhttp.proxyPort=", closed), "-Dhttp.nonProxyHosts=",
-		"-Djava.util.concurrent.ForkJoinPool.common.parallelism=2", // with fewer, CompletableFuture does not use that pool
 		"-Dcalls.table="+filepath.Join(testenv.Root(), "internal/node/fixture/testdata/calls.txt"),
 		"org.junit.platform.console.ConsoleLauncher", "execute", "--fail-if-no-tests", "--disable-ansi-colors", "--disable-banner",
 		"-c", tests+"ClusterTest", "-c", tests+"AimTest", "-c", tests+"ExtensionTest", "-c", tests+"CallsTest", "-c", tests+"MocksTest",

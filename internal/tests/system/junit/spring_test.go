@@ -33,7 +33,7 @@ func TestSpring(t *testing.T) {
 		ours.adapterPasses(t)
 	})
 	t.Run("Boot 3", func(t *testing.T) {
-		ours := newShop(t, cache, append(first, "4.2.1", "3.5.7",
+		ours := newShop(t, cache, append(first, "4.2.1", "3.5.16",
 			"org.springframework.boot</groupId><artifactId>spring-boot-starter-kafka", "org.springframework.kafka</groupId><artifactId>spring-kafka")...)
 		ours.passes(t, false)
 		ours.adapterPasses(t)

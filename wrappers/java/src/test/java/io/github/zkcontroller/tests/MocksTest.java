@@ -77,7 +77,7 @@ class MocksTest {
     }
   }
 
-  // HttpClient.sendAsync would wait for a thread of this pool, if the pool has more than one.
+  // HttpClient.sendAsync would wait for a thread of this pool.
   @Test
   @KafkaCluster(topics = "orders:1:3")
   void callsNeedNoThreadOfTheCommonPool(Cluster kafka) {
