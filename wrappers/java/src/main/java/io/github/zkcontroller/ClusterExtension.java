@@ -39,7 +39,8 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
   @Override
   public void beforeEach(ExtensionContext context) {
     Cluster cluster = cluster(context); // first, because JUnit closes what a store holds in reverse order
-    context.getStore(NAMESPACE).put(MissCheck.class, new MissCheck(context, cluster));
+    FaultOwner owner = FaultOwner.begin(context.getRequiredTestClass().getName() + "." + context.getRequiredTestMethod().getName());
+    context.getStore(NAMESPACE).put(MissCheck.class, new MissCheck(owner, context, cluster));
   }
 
   @Override
@@ -184,17 +185,8 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
    * closes the test's store: after the callbacks of all other extensions, and after the fields with {@code @AutoClose}.
    */
   @SuppressWarnings("deprecation") // as for Running
-  private static final class MissCheck implements AutoCloseable, ExtensionContext.Store.CloseableResource {
-    final FaultOwner owner;
-    private final ExtensionContext test;
-    private final Cluster cluster;
-
-    MissCheck(ExtensionContext test, Cluster cluster) {
-      this.owner = FaultOwner.begin(test.getRequiredTestClass().getName() + "." + test.getRequiredTestMethod().getName());
-      this.test = test;
-      this.cluster = cluster;
-    }
-
+  private record MissCheck(FaultOwner owner, ExtensionContext test, Cluster cluster)
+      implements AutoCloseable, ExtensionContext.Store.CloseableResource {
     @Override
     public void close() {
       if (test.getExecutionException().isPresent()) { // it has failed or was aborted
@@ -210,13 +202,8 @@ final class ClusterExtension implements TestInstancePreConstructCallback, Before
 
   /** A cluster that JUnit closes after all callbacks of its owner, so after Spring's context. */
   @SuppressWarnings("deprecation") // before 5.13, JUnit closes only a CloseableResource
-  private static final class Running implements AutoCloseable, ExtensionContext.Store.CloseableResource {
-    final String owner;
-    final Cluster cluster;
-
-    Running(String owner, Cluster cluster) {
-      this.owner = owner;
-      this.cluster = cluster;
+  private record Running(String owner, Cluster cluster) implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    Running {
       SpringProperty.add(cluster);
     }
 

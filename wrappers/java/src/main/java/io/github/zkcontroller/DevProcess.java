@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -38,7 +37,7 @@ final class DevProcess {
 
   /** Returns the object that the program prints when the cluster is ready, or else ends the program. */
   Object awaitReady() {
-    FutureTask<String> line = new FutureTask<>(new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8))::readLine);
+    FutureTask<String> line = new FutureTask<>(process.inputReader(UTF_8)::readLine);
     background(line);
     String problem = "zkcontroller did not start";
     try {
@@ -46,11 +45,11 @@ final class DevProcess {
       if (ready != null) {
         return Json.parse(ready);
       }
-    } catch (TimeoutException e) {
+    } catch (TimeoutException _) {
       problem += " within " + START_SECONDS + " seconds";
     } catch (ExecutionException | ClusterException e) {
       problem += " (" + e.getMessage() + ")";
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       problem = "interrupted while zkcontroller started";
     }
@@ -63,17 +62,17 @@ final class DevProcess {
     try {
       outputReader.join(1000); // a program that is just ending has more to say
       process.waitFor(1, SECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     return (process.isAlive() ? "it is running" : "it ended with exit code " + process.exitValue())
-        + (output.length() == 0 ? "" : ":\n" + output.toString().strip());
+        + (output.isEmpty() ? "" : ":\n" + output.toString().strip());
   }
 
   String output() {
     try {
       outputReader.join(1000); // the last warning may still be in the pipe; only a failed test waits for it
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     return output.toString().strip();
@@ -85,29 +84,26 @@ final class DevProcess {
       if (process.waitFor(STOP_SECONDS, SECONDS)) {
         return;
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The signal ends it instead.
     }
     process.destroyForcibly().onExit().join();
   }
 
   private void keepOutput() {
-    try (BufferedReader reader = new BufferedReader(new InputStreamReader(process.getErrorStream(), UTF_8))) {
+    try (BufferedReader reader = process.errorReader(UTF_8)) {
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
         output.append(line).append('\n');
         output.delete(0, Math.max(0, output.length() - KEPT_OUTPUT));
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       // destroyForcibly has closed the stream.
     }
   }
 
   private static Thread background(Runnable work) {
-    Thread thread = new Thread(work, "zkcontroller-output");
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
+    return Thread.ofPlatform().name("zkcontroller-output").daemon().start(work);
   }
 }

@@ -27,7 +27,7 @@ final class Json {
   }
 
   static Object field(Object object, String name) {
-    return object instanceof Map ? ((Map<?, ?>) object).get(name) : null;
+    return object instanceof Map<?, ?> map ? map.get(name) : null;
   }
 
   /** Returns a field that holds a list. Go writes an empty one as null. */
@@ -37,19 +37,16 @@ final class Json {
   }
 
   static String write(Object value) {
-    if (value instanceof Map) {
-      return ((Map<?, ?>) value).entrySet().stream()
+    return switch (value) {
+      case null -> "null";
+      case Number _, Boolean _ -> value.toString();
+      case Map<?, ?> map -> map.entrySet().stream()
           .map(e -> write(String.valueOf(e.getKey())) + ":" + write(e.getValue())).collect(joining(",", "{", "}"));
-    }
-    if (value instanceof Collection) {
-      return ((Collection<?>) value).stream().map(Json::write).collect(joining(",", "[", "]"));
-    }
-    if (value == null || value instanceof Number || value instanceof Boolean) {
-      return String.valueOf(value);
-    }
-    return value.toString().chars()
-        .mapToObj(c -> c < ' ' || c == '"' || c == '\\' ? String.format("\\u%04x", c) : String.valueOf((char) c))
-        .collect(joining("", "\"", "\""));
+      case Collection<?> items -> items.stream().map(Json::write).collect(joining(",", "[", "]"));
+      default -> value.toString().chars()
+          .mapToObj(c -> c < ' ' || c == '"' || c == '\\' ? String.format("\\u%04x", c) : String.valueOf((char) c))
+          .collect(joining("", "\"", "\""));
+    };
   }
 
   private Object value() {

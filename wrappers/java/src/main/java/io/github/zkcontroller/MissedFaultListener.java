@@ -30,10 +30,10 @@ public final class MissedFaultListener implements TestExecutionListener {
   }
 
   private static String name(TestIdentifier test) {
-    Object source = test.getSource().orElse(null);
-    if (source instanceof MethodSource) {
-      return ((MethodSource) source).getClassName() + "." + ((MethodSource) source).getMethodName();
-    }
-    return source instanceof ClassSource ? ((ClassSource) source).getClassName() : test.getDisplayName();
+    return switch (test.getSource().orElse(null)) {
+      case MethodSource method -> method.getClassName() + "." + method.getMethodName();
+      case ClassSource type -> type.getClassName();
+      case null, default -> test.getDisplayName();
+    };
   }
 }

@@ -53,7 +53,7 @@ final class Program {
 
   private static Path unpack(InputStream packed) throws IOException {
     // A test's static mock of Instant does not reach a new thread.
-    String ours = CompletableFuture.supplyAsync(Program::prefixOfThisJvm, task -> new Thread(task).start()).join();
+    String ours = CompletableFuture.supplyAsync(Program::prefixOfThisJvm, Thread.ofPlatform()::start).join();
     Path folder = Files.createTempDirectory(ours).toAbsolutePath(); // with mode 0700
     Path program = folder.resolve(NAME);
 
@@ -89,7 +89,7 @@ final class Program {
       Files.delete(folder.resolve("lock"));
       itsLock.close(); // Windows may keep a deleted file until it is closed
       Files.delete(folder);
-    } catch (IOException e) {
+    } catch (IOException _) {
       // Windows cannot delete a program that still runs. The lock file then stays, so a later JVM tries again.
     }
   }
@@ -104,7 +104,7 @@ final class Program {
           remove(other, file);
         }
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       // Another JVM is creating or removing that folder.
     }
   }

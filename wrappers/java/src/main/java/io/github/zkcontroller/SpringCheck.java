@@ -60,8 +60,8 @@ final class SpringCheck implements ContextCustomizerFactory, TestExecutionListen
       return;
     }
     Object source = ((ConfigurableEnvironment) test.getApplicationContext().getEnvironment()).getPropertySources().get(Watch.NAME);
-    if (source instanceof Watch) {
-      ((Watch) source).check(test.getTestClass());
+    if (source instanceof Watch watch) {
+      watch.check(test.getTestClass());
     }
   }
 

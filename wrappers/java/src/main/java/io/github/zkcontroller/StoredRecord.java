@@ -1,7 +1,6 @@
 package io.github.zkcontroller;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.toUnmodifiableList;
 
 import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.Base64;
@@ -54,8 +53,8 @@ public final class StoredRecord {
   /** Returns its headers in their order. A name may occur more than once. */
   public List<Map.Entry<String, byte[]>> headers() {
     return Json.list(json, "headers").stream()
-        .map(header -> new SimpleImmutableEntry<>((String) Json.field(header, "key"), bytes(header, "value")))
-        .collect(toUnmodifiableList());
+        .<Map.Entry<String, byte[]>>map(header -> new SimpleImmutableEntry<>((String) Json.field(header, "key"), bytes(header, "value")))
+        .toList();
   }
 
   @Override

@@ -20,13 +20,13 @@ public final class ClassPathCheck implements LauncherSessionListener {
     if (annotations.isEmpty()) {
       return; // a module that has no such tests may inherit the dependency
     }
-    String spring = jar(annotations.get(0), ANNOTATION);
+    String spring = jar(annotations.getFirst(), ANNOTATION);
     List<URL> factories = find(FACTORY);
     if (factories.stream().noneMatch(factory -> jar(factory, FACTORY).equals(spring))) {
       throw new IllegalStateException("zkcontroller-spring does not work with " + spring
           + ", so @EmbeddedKafka would start Kafka; use spring-kafka-test 3.2.6 or later, except 3.3.0");
     }
-    if (!jar(factories.get(0), FACTORY).equals(jar(find(SELF).get(0), SELF))) {
+    if (!jar(factories.getFirst(), FACTORY).equals(jar(find(SELF).getFirst(), SELF))) {
       throw new IllegalStateException("zkcontroller-spring comes after spring-kafka-test on the class path,"
           + " so @EmbeddedKafka would start Kafka; make it the first dependency");
     }

@@ -125,39 +125,23 @@ final class Flags {
 
   private void attribute(String name, Object value) {
     switch (name) {
-      case "value":
-      case "count":
-      case "partitions":
-      case "adminTimeout":
+      case "value", "count", "partitions", "adminTimeout" -> {
         if ((Integer) value < 1) {
           throw refusal(name.equals("value") ? "count" : name, value + " is less than 1");
         }
-        break;
-      case "ports":
+      }
+      case "ports" -> {
         ports = (int[]) value;
         if (ports.length != count) {
           throw refusal(name, Arrays.toString(ports) + " do not fit count = " + count + "; give a port for each broker, or none");
         }
-        break;
-      case "zookeeperPort":
-        zooKeeperPort = (Integer) value;
-        break;
-      case "zkSessionTimeout":
-        setting("zookeeper.session.timeout.ms", value.toString());
-        break;
-      case "zkConnectionTimeout":
-        setting("zookeeper.connection.timeout.ms", value.toString());
-        break;
-      case "topics":
-      case "brokerProperties":
-      case "brokerPropertiesLocation":
-      case "bootstrapServersProperty":
-        break; // read through their methods
-      case "kraft":
-      case "controlledShutdown":
-        break; // they choose how Kafka starts and ends, which happens before and after the tests
-      default:
-        throw refusal(name, "this release of zkcontroller does not know it; leave it out");
+      }
+      case "zookeeperPort" -> zooKeeperPort = (Integer) value;
+      case "zkSessionTimeout" -> setting("zookeeper.session.timeout.ms", value.toString());
+      case "zkConnectionTimeout" -> setting("zookeeper.connection.timeout.ms", value.toString());
+      case "topics", "brokerProperties", "brokerPropertiesLocation", "bootstrapServersProperty" -> {} // read through their methods
+      case "kraft", "controlledShutdown" -> {} // they choose how Kafka starts and ends, which happens before and after the tests
+      default -> throw refusal(name, "this release of zkcontroller does not know it; leave it out");
     }
   }
 
@@ -194,7 +178,7 @@ final class Flags {
       } catch (IOException | IllegalArgumentException e) {
         throw refusal("brokerPropertiesLocation", e.getMessage());
       }
-      settings.replaceAll((key, value) -> placeholders.apply((String) value));
+      settings.replaceAll((_, value) -> placeholders.apply((String) value));
     }
     for (String entry : annotation.brokerProperties()) {
       try {

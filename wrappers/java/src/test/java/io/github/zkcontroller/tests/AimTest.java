@@ -1,7 +1,6 @@
 package io.github.zkcontroller.tests;
 
 import static io.github.zkcontroller.tests.ClusterTest.PATIENCE;
-import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -50,7 +49,7 @@ class AimTest {
       send(producer, 1);
       producer.flush();
       assertEquals(0, kafka.hits("second"));
-      assertTrue(kafka.missedFaults().get(0).contains("orders-1"));
+      assertTrue(kafka.missedFaults().getFirst().contains("orders-1"));
       var sent = List.of(send(producer, 0), send(producer, 1));
       producer.flush();
       assertEquals(0, sent.get(0).get().offset());
@@ -73,7 +72,7 @@ class AimTest {
     }
     assertEquals(List.of(), kafka.lostRecords());
     kafka.kill(isr.get(0));
-    Loss loss = kafka.lostRecords().get(0);
+    Loss loss = kafka.lostRecords().getFirst();
     assertEquals(client, loss.clientId());
     assertEquals("orders-0: offsets 0-2 with acks=1 from client \"shop\\u001b[2J\\u202e\" (broker " + isr.get(1) + " was elected in leader epoch 1)",
         loss.toString());
@@ -83,7 +82,7 @@ class AimTest {
 
   private static List<Long> lostOffsets(Cluster kafka) {
     return kafka.lostRecords().stream()
-        .flatMap(loss -> LongStream.rangeClosed(loss.firstOffset(), loss.lastOffset()).boxed()).collect(toList());
+        .flatMap(loss -> LongStream.rangeClosed(loss.firstOffset(), loss.lastOffset()).boxed()).toList();
   }
 
   @Test
@@ -125,7 +124,7 @@ class AimTest {
   @Test
   void faultWithoutEnd(Cluster kafka) throws Exception {
     kafka.fail("Produce", "NOT_ENOUGH_REPLICAS", Cluster.UNTIL_CLEARED, Only.transactionalId("checkout"), Only.overtake());
-    assertEquals(true, kafka.faults().get(0).get("overtake"));
+    assertEquals(true, kafka.faults().getFirst().get("overtake"));
     assertThrows(ClusterException.class, () -> kafka.waitForHits("Produce", 1, Duration.ofMillis(1)));
     try (var producer = producer(kafka, Map.of("transactional.id", "checkout", "retry.backoff.ms", 10))) {
       producer.initTransactions();
@@ -137,7 +136,7 @@ class AimTest {
       producer.commitTransaction();
     }
     kafka.loseAnswer("Heartbeat", Only.group("billing"));
-    assertEquals("billing", kafka.faults().get(0).get("group"));
+    assertEquals("billing", kafka.faults().getFirst().get("group"));
     assertNull(kafka.secureDir());
   }
 

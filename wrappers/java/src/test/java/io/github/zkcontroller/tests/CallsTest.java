@@ -2,7 +2,6 @@ package io.github.zkcontroller.tests;
 
 import static java.lang.Integer.parseInt;
 import static java.util.stream.Collectors.joining;
-import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -65,66 +64,74 @@ class CallsTest {
 
   private Object call(String name, String[] a) {
     Duration limit = name.startsWith("wait-") ? Duration.ofMillis(parseInt(a[a.length - 1])) : null;
+    return switch (name) {
+      case "listener" -> listener(a[0]);
+      case "controller" -> kafka.controller();
+      case "leader" -> kafka.leader(a[0], parseInt(a[1]));
+      case "isr" -> kafka.isr(a[0], parseInt(a[1])).stream().sorted().map(String::valueOf).collect(joining(" "));
+      case "replicas" -> kafka.replicas(a[0], parseInt(a[1])).stream().map(String::valueOf).collect(joining(" "));
+      case "wait-other-leader" -> kafka.waitForLeaderOtherThan(a[0], parseInt(a[1]), parseInt(a[2]), limit);
+      case "coordinator" -> kafka.coordinator(a[0]);
+      case "fault" -> kafka.fault(a[0], fields(a));
+      case "faults" -> kafka.faults().stream().map(f -> f.get("op") + ":" + ((Number) f.get("broker")).intValue()).collect(joining(" "));
+      case "last-fault" ->
+          kafka.timeline().stream().filter(line -> line.contains("  all brokers: ")).toList().getLast().split("  ", 2)[1];
+      case "hits" -> kafka.hits(a[0]);
+      case "last-missed" -> kafka.missedFaults().getLast();
+      case "add-broker" -> a.length > 0 ? kafka.addBroker(a[0]) : kafka.addBroker();
+      case "change-address" -> kafka.changeAddress(parseInt(a[0]));
+      case "records" -> kafka.records(a[0]).stream().map(CallsTest::describe).collect(joining(" "));
+      case "lost" ->
+          kafka.lostRecords().stream()
+              .map(l -> l.topic() + "-" + l.partition() + ":" + l.firstOffset() + "-" + l.lastOffset()).collect(joining(" "));
+      default -> {
+        act(name, a, limit);
+        yield null;
+      }
+    };
+  }
+
+  /** Makes a call that has no result. */
+  private void act(String name, String[] a, Duration limit) {
     switch (name) {
-      case "listener": return listener(a[0]);
-      case "controller": return kafka.controller();
-      case "leader": return kafka.leader(a[0], parseInt(a[1]));
-      case "isr": return kafka.isr(a[0], parseInt(a[1])).stream().sorted().map(String::valueOf).collect(joining(" "));
-      case "replicas": return kafka.replicas(a[0], parseInt(a[1])).stream().map(String::valueOf).collect(joining(" "));
-      case "wait-other-leader": return kafka.waitForLeaderOtherThan(a[0], parseInt(a[1]), parseInt(a[2]), limit);
-      case "coordinator": return kafka.coordinator(a[0]);
-      case "fault": return kafka.fault(a[0], fields(a));
-      case "faults": return kafka.faults().stream().map(f -> f.get("op") + ":" + ((Number) f.get("broker")).intValue()).collect(joining(" "));
-      case "last-fault":
-        return kafka.timeline().stream().filter(line -> line.contains("  all brokers: ")).reduce((x, y) -> y).orElseThrow().split("  ", 2)[1];
-      case "hits": return kafka.hits(a[0]);
-      case "last-missed": return kafka.missedFaults().stream().reduce((x, y) -> y).orElseThrow();
-      case "add-broker": return a.length > 0 ? kafka.addBroker(a[0]) : kafka.addBroker();
-      case "change-address": return kafka.changeAddress(parseInt(a[0]));
-      case "records": return kafka.records(a[0]).stream().map(CallsTest::describe).collect(joining(" "));
-      case "lost":
-        return kafka.lostRecords().stream()
-            .map(l -> l.topic() + "-" + l.partition() + ":" + l.firstOffset() + "-" + l.lastOffset()).collect(joining(" "));
-      case "produce": produce(a[0], a[1], a[2]); break;
-      case "new":
+      case "produce" -> produce(a[0], a[1], a[2]);
+      case "new" -> {
         close();
         kafka = Cluster.start(Arrays.stream(a).map(CallsTest::flag).toArray(String[]::new));
-        break;
-      case "kill": kafka.kill(parseInt(a[0])); break;
-      case "stop": kafka.stop(parseInt(a[0])); break;
-      case "start": kafka.start(parseInt(a[0])); break;
-      case "restart": kafka.restart(parseInt(a[0])); break;
-      case "pause": kafka.pause(parseInt(a[0])); break;
-      case "resume": kafka.resume(parseInt(a[0])); break;
-      case "freeze": kafka.freeze(parseInt(a[0])); break;
-      case "thaw": kafka.thaw(parseInt(a[0])); break;
-      case "cut-zookeeper": kafka.cutZooKeeper(parseInt(a[0])); break;
-      case "mend": kafka.mend(parseInt(a[0])); break;
-      case "wait-isr": kafka.waitForIsr(a[0], parseInt(a[1]), Arrays.stream(a[2].split(",")).map(Integer::valueOf).collect(toList()), limit); break;
-      case "wait-group": kafka.waitForGroup(a[0], parseInt(a[1]), limit); break;
-      case "wait-reading": kafka.waitUntilReading(a[0], parseInt(a[1]), limit); break;
-      case "wait-committed": kafka.waitUntilCommitted(a[0], a[1], limit); break;
-      case "wait-commit": kafka.waitForCommit(a[0], a[1], parseInt(a[2]), parseInt(a[3]), limit); break;
-      case "heal": kafka.heal(); break;
-      case "reset": kafka.reset(); break;
-      case "fail": kafka.fail(a[0], a[1]); break;
-      case "fail-topic": kafka.fail(a[0], a[1], Only.topic(a[2])); break;
-      case "lose-answer": kafka.loseAnswer(a[0]); break;
-      case "kill-at": kafka.killAt(a[0], Only.topic(a[1])); break;
-      case "aim":
-        kafka.fail(a[0], a[1], Only.partition(a[2]), Only.group(a[3]), Only.transactionalId(a[4]), Only.clientId(a[5]), Only.skip(parseInt(a[6])),
-            Only.named(a[7]));
-        break;
-      case "wait-hits": kafka.waitForHits(a[0], parseInt(a[1]), limit); break;
-      case "clear-requests": kafka.clearRequestFaults(); break;
-      case "create-topic": kafka.createTopic(a[0], parseInt(a[1]), parseInt(a[2]), pairs(a)); break;
-      case "delete-topic": kafka.deleteTopic(a[0]); break;
-      case "move-leader": kafka.moveLeader(a[0], parseInt(a[1]), parseInt(a[2])); break;
-      case "reassign": kafka.reassign(a[0], parseInt(a[1]), Arrays.stream(a).skip(2).map(Integer::valueOf).collect(toList())); break;
-      case "wait-reassignment": kafka.waitForReassignment(a[0], parseInt(a[1]), limit); break;
-      default: throw new IllegalArgumentException("the table has the unknown call " + name);
+      }
+      case "kill" -> kafka.kill(parseInt(a[0]));
+      case "stop" -> kafka.stop(parseInt(a[0]));
+      case "start" -> kafka.start(parseInt(a[0]));
+      case "restart" -> kafka.restart(parseInt(a[0]));
+      case "pause" -> kafka.pause(parseInt(a[0]));
+      case "resume" -> kafka.resume(parseInt(a[0]));
+      case "freeze" -> kafka.freeze(parseInt(a[0]));
+      case "thaw" -> kafka.thaw(parseInt(a[0]));
+      case "cut-zookeeper" -> kafka.cutZooKeeper(parseInt(a[0]));
+      case "mend" -> kafka.mend(parseInt(a[0]));
+      case "wait-isr" -> kafka.waitForIsr(a[0], parseInt(a[1]), Arrays.stream(a[2].split(",")).map(Integer::valueOf).toList(), limit);
+      case "wait-group" -> kafka.waitForGroup(a[0], parseInt(a[1]), limit);
+      case "wait-reading" -> kafka.waitUntilReading(a[0], parseInt(a[1]), limit);
+      case "wait-committed" -> kafka.waitUntilCommitted(a[0], a[1], limit);
+      case "wait-commit" -> kafka.waitForCommit(a[0], a[1], parseInt(a[2]), parseInt(a[3]), limit);
+      case "heal" -> kafka.heal();
+      case "reset" -> kafka.reset();
+      case "fail" -> kafka.fail(a[0], a[1]);
+      case "fail-topic" -> kafka.fail(a[0], a[1], Only.topic(a[2]));
+      case "lose-answer" -> kafka.loseAnswer(a[0]);
+      case "kill-at" -> kafka.killAt(a[0], Only.topic(a[1]));
+      case "aim" ->
+          kafka.fail(a[0], a[1], Only.partition(a[2]), Only.group(a[3]), Only.transactionalId(a[4]), Only.clientId(a[5]), Only.skip(parseInt(a[6])),
+              Only.named(a[7]));
+      case "wait-hits" -> kafka.waitForHits(a[0], parseInt(a[1]), limit);
+      case "clear-requests" -> kafka.clearRequestFaults();
+      case "create-topic" -> kafka.createTopic(a[0], parseInt(a[1]), parseInt(a[2]), pairs(a));
+      case "delete-topic" -> kafka.deleteTopic(a[0]);
+      case "move-leader" -> kafka.moveLeader(a[0], parseInt(a[1]), parseInt(a[2]));
+      case "reassign" -> kafka.reassign(a[0], parseInt(a[1]), Arrays.stream(a).skip(2).map(Integer::valueOf).toList());
+      case "wait-reassignment" -> kafka.waitForReassignment(a[0], parseInt(a[1]), limit);
+      default -> throw new IllegalArgumentException("the table has the unknown call " + name);
     }
-    return null;
   }
 
   private void produce(String topic, String key, String value) {
@@ -137,7 +144,7 @@ class CallsTest {
   }
 
   private static String describe(StoredRecord r) {
-    var header = r.headers().get(0);
+    var header = r.headers().getFirst();
     return r.partition() + "/" + r.offset() + ":" + Objects.toString(r.keyText(), "-") + "=" + Objects.toString(r.valueText(), "-") + ","
         + header.getKey() + "=" + (char) header.getValue()[0];
   }

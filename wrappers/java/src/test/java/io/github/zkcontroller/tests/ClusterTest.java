@@ -140,10 +140,10 @@ class ClusterTest {
   @Test
   void faultsAreListedAndEnded(Cluster kafka) {
     kafka.freeze(2);
-    assertEquals("freeze", kafka.faults().get(0).get("op"));
+    assertEquals("freeze", kafka.faults().getFirst().get("op"));
     kafka.thaw(2);
     kafka.loseAnswer("EndTxn");
-    assertEquals("lose-answer", kafka.faults().get(0).get("op"));
+    assertEquals("lose-answer", kafka.faults().getFirst().get("op"));
     kafka.heal();
     assertEquals(List.of(), kafka.faults());
     assertEquals(0, kafka.hits("EndTxn"));

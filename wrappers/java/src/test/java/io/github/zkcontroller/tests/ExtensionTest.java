@@ -379,7 +379,7 @@ class ExtensionTest {
     String line = "zkcontroller: warning: " + Missing.class.getName() + "%s: a fault hit nothing: all brokers (%s";
     String cleared = String.format(line, ".cleared", "cleared");
     assertEquals(List.of(cleared, cleared, String.format(line, ".own", "own"), String.format(line, "", "ofClass")),
-        List.of(run(4, 0, Missing.class).lines().map(text -> text.split("\\)")[0]).sorted().toArray()));
+        run(4, 0, Missing.class).lines().map(text -> text.split("\\)")[0]).sorted().toList());
   }
 
   static class BadAnnotations {

@@ -3,7 +3,6 @@ package io.github.zkcontroller.tests;
 import static io.github.zkcontroller.tests.ClusterTest.PATIENCE;
 import static io.github.zkcontroller.tests.ClusterTest.assertContains;
 import static io.github.zkcontroller.tests.ExtensionTest.run;
-import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.fail;
@@ -55,7 +54,7 @@ class MissTest {
 
   private static void assertWritesOnce(Cluster kafka, boolean idempotent) throws Exception {
     write(kafka, "shop", idempotent);
-    assertEquals(List.of("tea"), kafka.records("orders").stream().map(StoredRecord::valueText).collect(toList()));
+    assertEquals(List.of("tea"), kafka.records("orders").stream().map(StoredRecord::valueText).toList());
   }
 
   /** Checks who has got a warning of a miss. Each owner is a class, or CLASS.METHOD, and appears once for each fault. */
@@ -64,7 +63,7 @@ class MissTest {
         .filter(line -> line.startsWith(WARNING))
         .map(line -> line.substring(WARNING.length(), line.indexOf(": a fault hit nothing")))
         .sorted()
-        .collect(toList());
+        .toList();
     assertEquals(List.of(owners), warned, output);
   }
 
@@ -75,7 +74,7 @@ class MissTest {
         .filter(line -> line.startsWith(heading))
         .map(line -> line.substring(heading.length()).replaceAll("(\\(Cluster\\))?:$", ""))
         .sorted()
-        .collect(toList());
+        .toList();
     assertEquals(List.of(tests), failed, output);
   }
 
