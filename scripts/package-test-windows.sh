@@ -27,7 +27,8 @@ jars)
     classpath+=";${pom%.pom}.jar"
   done
   javac -cp "$classpath" -d "$work/classes" wrappers/java/src/test/java/io/github/zkcontroller/tests/*.java
-  java -cp "$classpath" -Dcalls.table=$calls org.junit.platform.console.ConsoleLauncher execute --fail-if-no-tests \
+  mockito=$(tr ';' '\n' <<<"$classpath" | grep mockito-core)
+  java -javaagent:"$mockito" -cp "$classpath" -Dcalls.table=$calls org.junit.platform.console.ConsoleLauncher execute --fail-if-no-tests \
     --select-class=io.github.zkcontroller.tests.{Cluster,Aim,Extension,Calls,Mocks}Test
   ;;
 *)

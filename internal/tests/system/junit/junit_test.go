@@ -117,7 +117,9 @@ func testSuite(t *testing.T, classpath string) {
 	t.Setenv("ZKC_CONFIG", filepath.Join(t.TempDir(), "missing.yaml"))
 	closed := testenv.FreePort(t)
 	tmp := t.TempDir()
-	out, err := java(t, tmp, classpath, "-Dhttp.proxyHost=127.0.0.1", fmt.Sprint("-Dhttp.proxyPort=", closed), "-Dhttp.nonProxyHosts=",
+	// Otherwise Mockito attaches itself, with a warning in the output that ExtensionTest checks.
+	agent := "-javaagent:" + regexp.MustCompile(`[^:]*mockito-core[^:]*`).FindString(classpath)
+	out, err := java(t, tmp, classpath, agent, "-Dhttp.proxyHost=127.0.0.1", fmt.Sprint("-Dhttp.proxyPort=", closed), "-Dhttp.nonProxyHosts=",
 		"-Dcalls.table="+filepath.Join(testenv.Root(), "internal/node/fixture/testdata/calls.txt"),
 		"org.junit.platform.console.ConsoleLauncher", "execute", "--fail-if-no-tests", "--disable-ansi-colors", "--disable-banner",
 		"-c", tests+"ClusterTest", "-c", tests+"AimTest", "-c", tests+"ExtensionTest", "-c", tests+"CallsTest", "-c", tests+"MocksTest",

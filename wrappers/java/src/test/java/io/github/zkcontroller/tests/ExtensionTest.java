@@ -56,6 +56,7 @@ class ExtensionTest {
   static String run(int passed, int failed, Class<?>... classes) {
     var request = LauncherDiscoveryRequestBuilder.request().configurationParameters(Map.of(
         "junit.jupiter.execution.parallel.enabled", "true",
+        "junit.jupiter.execution.parallel.config.executor-service", "fork_join_pool", // the default; if unset, JUnit logs a hint
         "junit.jupiter.execution.parallel.config.strategy", "fixed",
         "junit.jupiter.execution.parallel.config.fixed.parallelism", "4"));
     for (Class<?> c : classes) {
