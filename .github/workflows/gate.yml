@@ -21,11 +21,16 @@ jobs:
         with:
           fetch-depth: 0 # Go derives the program's version from the history
           persist-credentials: false
-      # Debian 12 has only Node.js 18. A client in examples/client-bugs declares that it needs 22.22 or later.
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: ">=22.22 <23"
-          package-manager-cache: false
+      - name: Add the toolchains that Debian 12 lacks
+        run: |
+          docker build --tag toolchains - <<'END'
+          FROM python:3.15-bookworm
+          COPY --from=golang:1.27-bookworm /usr/local/go /usr/local/go
+          COPY --from=node:26-bookworm /usr/local /opt/node
+          COPY --from=maven:3.10-eclipse-temurin-25 /opt/java/openjdk /opt/java
+          COPY --from=maven:3.10-eclipse-temurin-25 /usr/share/maven /opt/maven
+          ENV JAVA_HOME=/opt/java PATH=/usr/local/go/bin:/opt/node/bin:/opt/java/bin:/opt/maven/bin:$PATH
+          END
 
       # This is not a "container:" job. That would get the runner's Docker daemon, which publishes
       # ports on another loopback than the one that the tests connect to.
@@ -39,12 +44,11 @@ jobs:
           LONG_TARGET: ${{ inputs.target }}
         run: |
           docker run --name gate --privileged --cgroupns host --volume /var/lib/docker --init \
-            --volume "$PWD:/checkout:ro" --volume "$(dirname "$(command -v node)")/..:/opt/node:ro" \
+            --volume "$PWD:/checkout:ro" \
             --env LONG_TARGET --env LANG=C.UTF-8 --env DOCKERD_LOG=/src/.cache/test/dockerd.log \
-            golang:1.27-bookworm sh -ec '
+            toolchains sh -ec '
               cp -R /checkout /src
               cd /src
-              PATH=/opt/node/bin:$PATH
               [ -n "$LONG_TARGET" ] || exec .ci/run
               exec make deps "$LONG_TARGET"'
 

@@ -62,7 +62,7 @@ jobs:
 
   package:
     needs: check
-    runs-on: ubuntu-24.04 # has Python, JDK 17, Maven and gpg
+    runs-on: ubuntu-24.04 # has gpg
     timeout-minutes: 60
     environment: release
     permissions:
@@ -77,6 +77,7 @@ jobs:
           go-version: "1.27"
           check-latest: true
           cache: false # a release takes nothing from earlier runs
+      - uses: ./.github/actions/toolchains
       - run: make vulncheck
       - name: Import the signing key
         env:
