@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that the targets beyond "make check" need, and lists them first.
-# Nothing else in this project leaves a system package installed.
+# Nothing else in this project leaves a system package installed. It only checks the toolchains,
+# because Debian 12's are too old.
 #
-# Exit codes: 0 nothing is missing any more; 3 this is not root on Debian, or apt-get failed.
+# Exit codes: 0 nothing is missing any more; 3 a toolchain is missing, this is not root on Debian, or apt-get failed.
 set -euo pipefail
 missing=()
 need() { # PACKAGES CHECK...: the packages are missing if the check fails
@@ -19,11 +20,20 @@ has_cc() { echo '#include <stdlib.h>' | cc -E -; }
 has_kerberos() { has kinit && PATH=$PATH:/usr/sbin has krb5kdc && PATH=$PATH:/usr/sbin has kadmin.local; }
 has_compose() { docker compose version || has docker-compose; }
 
-# make test-real; make lint and make package also need the JDK and Python
-need default-jdk-headless javac -version
-need maven has mvn
-need "python3 python3-venv" python3 -c 'import ensurepip, venv'
-need "nodejs npm" has npm
+code=0
+toolchain() { # NAME LEAST_VERSION COMMAND...: the first number that the command prints is the version
+  if ! [[ $("${@:3}" 2>/dev/null) =~ [0-9]+(\.[0-9]+)* ]] || ! printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort -CV; then
+    echo "deps: install $1 $2 or later yourself, and put it first in PATH" >&2
+    code=3
+  fi
+}
+
+# make test-real, make lint, make package
+toolchain JDK 25 javac -version
+toolchain Maven 3.10 mvn -B -version
+toolchain Python 3.15 python3 --version
+toolchain Node.js 26 node --version
+# make test-real
 need kcat has kcat
 need "krb5-kdc krb5-admin-server krb5-user" has_kerberos
 need procps has ps
@@ -44,11 +54,10 @@ need shellcheck has shellcheck
 need g++ has g++
 need rapidjson-dev test -e /usr/include/rapidjson/document.h
 need zlib1g-dev test -e /usr/include/zlib.h
-need python3-pip python3 -m pip --version
 
 if [ ${#missing[@]} = 0 ]; then
-  echo "deps: nothing is missing"
-  exit
+  echo "deps: no Debian package is missing"
+  exit $code
 fi
 echo "deps: these Debian packages are missing: ${missing[*]}"
 if [ "$(id -u)" != 0 ] || ! has apt-get >/dev/null; then
@@ -58,3 +67,4 @@ fi
 { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
   install -y -qq --no-install-recommends "${missing[@]}" >/dev/null; } || exit 3
 echo "deps: installed"
+exit $code

@@ -36,7 +36,7 @@ fi
 [ "$(uname -s)" = Linux ] || fail "it can be made only on Linux"
 scripts/jars.sh "$jars" zk-3.9.5 || fail "the jars of ZooKeeper are missing"
 lib=$jars/zk-3.9.5
-command -v jlink >/dev/null || fail "jlink is missing (Debian: openjdk-17-jdk-headless)"
+command -v jlink >/dev/null || fail "jlink is missing; install JDK 25"
 [ -x /bin/busybox ] || fail "/bin/busybox is missing (on Debian: make deps)"
 ldd /bin/busybox >/dev/null 2>&1 && fail "/bin/busybox is not static (Debian: busybox-static)"
 

@@ -86,7 +86,7 @@ done
 { echo "<modules>"; for release in "${missing[@]}"; do echo "<module>../$release</module>"; done; echo "</modules>"; } | pom all
 echo "jars: fetching ${missing[*]}" >&2
 mvn -q -B -ntp -Dstyle.color=never -T2 -f "$work/all/pom.xml" \
-  org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+  org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
   -DincludeScope=runtime "-DoutputDirectory=$work/jars/\${project.artifactId}" >&2 || {
   echo "jars: Maven could not fetch ${missing[*]}" >&2
   exit 3

@@ -60,7 +60,7 @@ fi
 $go run github.com/rhysd/actionlint/cmd/actionlint@$actionlint .github/workflows/*.yml || code=1
 tsc_dir=$PWD/.cache/typescript-$typescript
 if ! command -v npm >/dev/null; then
-  echo "lint: npm is missing; install Node.js (on Debian: make deps)"
+  echo "lint: npm is missing; install Node.js 26"
   code=1
 elif [ -x "$tsc_dir/node_modules/.bin/tsc" ] ||
   npm install --prefix "$tsc_dir" --no-audit --no-fund --ignore-scripts --loglevel=error "typescript@$typescript" >/dev/null; then

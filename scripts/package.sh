@@ -34,7 +34,7 @@ prerequisites() {
   for program in "$go" python3 javac mvn tar gzip awk; do
     command -v "$program" >/dev/null || missing+=" $program"
   done
-  [ -z "$missing" ] || die "install these first (on Debian: make deps):$missing
+  [ -z "$missing" ] || die "install these first (see make deps):$missing
 \"make wheel\" and \"make maven-install\" need fewer tools."
   tar --owner=0 --group=0 -cf "$work/probe.tar" LICENSE || die "this tar cannot set the owner of files; put GNU tar first on the PATH"
   for target in $targets; do

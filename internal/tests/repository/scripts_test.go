@@ -13,7 +13,7 @@ import (
 )
 
 // runWithoutRealParts runs a copy of a script as a user who is not root, and has
-// neither Docker nor Java.
+// an old Maven, and no C compiler, Docker or Java.
 func runWithoutRealParts(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	testenv.Require(t, testenv.Bash)
@@ -25,7 +25,10 @@ func runWithoutRealParts(t *testing.T, args ...string) (string, error) {
 	if err := os.Mkdir(bin, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, body := range map[string]string{"id": "echo 1000", "docker": "exit 127", "java": "exit 127", "javac": "exit 127", "apt-get": "echo apt-get ran"} {
+	for name, body := range map[string]string{
+		"id": "echo 1000", "apt-get": "echo apt-get ran", "mvn": "echo Apache Maven 3.8.7",
+		"cc": "exit 127", "docker": "exit 127", "java": "exit 127", "javac": "exit 127",
+	} {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+body+"\n"), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -48,8 +51,13 @@ func TestJudgeThatCannotRunSaysSo(t *testing.T) {
 
 func TestDepsListsWhatAUserCannotInstall(t *testing.T) {
 	out, err := runWithoutRealParts(t, "scripts/deps.sh")
-	if err == nil || !strings.Contains(out, "missing: default-jdk-headless") || !strings.Contains(out, "sudo make deps") || strings.Contains(out, "apt-get ran") {
+	if err == nil || strings.Contains(out, "apt-get ran") {
 		t.Errorf("error %v, output:\n%s", err, out)
+	}
+	for _, want := range []string{"install JDK 25 or later", "install Maven 3.10 or later", "missing:.* gcc", "sudo make deps"} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("want %q in:\n%s", want, out)
+		}
 	}
 }
 

@@ -62,7 +62,7 @@ func Require(t testing.TB, part string) {
 	}
 	for _, program := range p.programs {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Fatalf("REQUIRE_REAL names %s, but %s is not on the PATH; install it (on Debian: make deps)", part, program)
+			t.Fatalf("REQUIRE_REAL names %s, but %s is not on the PATH; install it (see make deps)", part, program)
 		}
 	}
 }
