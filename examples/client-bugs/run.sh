@@ -23,11 +23,21 @@ IdempotentOutage     sarama              1.26.1 1.27.0 after the outage: .*out o
 CompactedBatch       kafka-go            0.4.25 0.4.28 read after the offsets .0 1.: context deadline exceeded
 '
 
+# old_python prints the interpreter for confluent-kafka, whose oldest release here has no wheel for a later one.
+# It tries each one on the PATH, since pyenv's shim fails unless that version is selected.
+old_python() {
+  local candidate
+  while read -r candidate; do
+    "$candidate" -c 'import sys; print(sys.executable)' 2>/dev/null && return
+  done < <(type -aP python3.11)
+  return 1
+}
+
 # install CLIENT VERSION fills the current folder.
 install() {
   case $1 in
   confluent-kafka)
-    python3 -m pip install -q --disable-pip-version-check --only-binary :all: --target . \
+    python3 -m pip --python "$python" install -q --disable-pip-version-check --only-binary :all: --target . \
       "$1==$2" "$(grep '^pytest==' "$root/wrappers/python/constraints.txt")"
     ;;
   kafka-clients)
@@ -46,7 +56,7 @@ run_test() {
   case $1 in
   confluent-kafka)
     cp -R "$root/wrappers/python/src/zkcontroller" . && ln -sfn "$root/bin" zkcontroller/bin &&
-      PYTHONPATH=$PWD PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python3 -m pytest -p zkcontroller.pytest_plugin -p no:cacheprovider \
+      PYTHONPATH=$PWD PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$python" -m pytest -p zkcontroller.pytest_plugin -p no:cacheprovider \
         --tb=short "$here/confluent-kafka/test_$2.py"
     ;;
   kafka-clients)
@@ -86,6 +96,11 @@ mkdir -p "$cache" || exit
 tried=0 shown=0
 while read -r name client old fixed symptom; do
   [[ -n $name && ($name =~ ${1:-.} || $client =~ ${1:-.}) ]] || continue
+  if [ "$client" = confluent-kafka ] && ! python=$(old_python); then
+    tried=$((tried + 1))
+    printf 'FAIL %-20s %s needs python3.11 on the PATH\n' "$name" "$client"
+    continue
+  fi
   before=$(outcome "$name" "$client" "$old" "$symptom" </dev/null)
   after=$(outcome "$name" "$client" "$fixed" "$symptom" </dev/null)
   tried=$((tried + 1)) verdict=FAIL

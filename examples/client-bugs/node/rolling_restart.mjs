@@ -6,13 +6,6 @@ import { test } from 'node:test'
 import { Consumer } from '@platformatic/kafka'
 import { startCluster } from './fixture.mjs'
 
-// The client asks for Node.js 22, but this is all that the test misses in Node.js 20.
-Promise.withResolvers ??= () => {
-  const parts = {}
-  parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }))
-  return parts
-}
-
 // causes returns the innermost messages of the client's nested errors.
 const causes = error => error.errors?.flatMap(causes) ?? [error.message]
 
