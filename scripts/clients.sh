@@ -32,18 +32,20 @@ once() { # DIR COMMAND...: unless it has succeeded before
 }
 venv() { python3 -m venv "$1" && "$1/bin/pip" install -q --disable-pip-version-check "$2"; }
 python_with() { # FOLDER REQUIREMENT PROGRAM
-  needs python3 "install Python 3 with its venv module (Debian: python3-venv)"
-  once "$cache/$1" venv "$cache/$1" "$2"
-  printf '%s\n' "$cache/$1/bin/python" "$3"
+  needs python3 "install Python 3.15 or later"
+  local dir # a virtual environment keeps the interpreter that made it
+  dir=$cache/$1-$(python3 -c 'import sys; print(sys.implementation.cache_tag)')
+  once "$dir" venv "$dir" "$2"
+  printf '%s\n' "$dir/bin/python" "$3"
 }
-confluent() { python_with confluent-2.16.1 confluent-kafka==2.16.1 "$1"; }
+confluent() { python_with confluent-2.16.2 confluent-kafka==2.16.2 "$1"; }
 kafkajs() { # PROGRAM
-  needs npm "install node with npm (Debian: npm)"
+  needs npm "install Node.js 26 or later, with npm"
   once "$cache/kafkajs-2.2.4" npm install --no-audit --no-fund --silent --prefix "$cache/kafkajs-2.2.4" kafkajs@2.2.4
   printf '%s\n' env "NODE_PATH=$cache/kafkajs-2.2.4/node_modules" node "$1"
 }
 java_with() { # RELEASE PROGRAM
-  needs java "install a JDK of 11 or later"
+  needs java "install a JDK of 25 or later"
   local jars=${ZKC_JARS:-$PWD/.cache/jars}
   scripts/jars.sh "$jars" "$1" >&2 || exit 3
   printf '%s\n' java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$jars/$1/*" "$2"
@@ -61,7 +63,7 @@ case ${1:-} in
     ;;
   confluent | confluent-admin) confluent "$programs/${1//-/_}.py" ;;
   confluent-defaults) confluent "$drivers/confluent_driver.py" ;;
-  kafka-python-admin) python_with kafka-python-3.0.12 kafka-python==3.0.12 "$programs/kafka_python_admin.py" ;;
+  kafka-python-admin) python_with kafka-python-3.0.13 kafka-python==3.0.13 "$programs/kafka_python_admin.py" ;;
   aiokafka-defaults) python_with aiokafka-0.15.0 aiokafka==0.15.0 "$drivers/aiokafka_driver.py" ;;
   kafkajs | kafkajs-admin) kafkajs "$programs/${1//-/_}.js" ;;
   kafkajs-defaults) kafkajs "$drivers/kafkajs_driver.js" ;;
