@@ -81,7 +81,7 @@ def main(rounds):
         for cluster in reversed(millis) if i % 2 else millis:
             millis[cluster].append(whole_test(cluster))
     for name, peer in ("librdkafka-mock", mock), ("mock-no-delay", tuned_mock):
-        ratios = [a / b for a, b in zip(millis[ours], millis[peer])]
+        ratios = [a / b for a, b in zip(millis[ours], millis[peer], strict=True)]
         print("fixture", name, "confluent-kafka", *map(statistics.median, (millis[ours], millis[peer], ratios)))
 
 

@@ -283,7 +283,7 @@ class Version:
             return ""
         return (done.stdout + done.stderr).decode(errors="replace")[:3000] + f"\nexit code {done.returncode}"
 
-    def play(self, suite: Suite, paths: str, only: str | None = None) -> "Played":
+    def play(self, suite: Suite, paths: str, only: str | None = None) -> Played:
         """Plays a suite, or as little of it as contains the run only, whose text is then kept."""
         self.binary(suite.package)
         folder = Path(tempfile.mkdtemp(dir=self.folder))

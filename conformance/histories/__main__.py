@@ -3,8 +3,6 @@
 Exit codes: 0 only known differences; 1 another difference was recorded twice; 2 usage, or no verdict.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

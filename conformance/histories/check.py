@@ -1,7 +1,5 @@
 """Records and compares one history, and does both again if the controllers differ."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What one step did to one partition under the two controllers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from recording import EPOCHS, Partition, Step

@@ -4,8 +4,6 @@ Every expected value is from Kafka's recording. Ours only says which partitions 
 still possible for those.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from compare import Comparison

@@ -1,10 +1,7 @@
 """Picks each step of a history at random, among those that Kafka's last snapshot allows."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterable
-from typing import TypeVar
 
 from recording import PLAN, History, Partition, Step, compact, topic_of, without
 
@@ -12,8 +9,6 @@ BROKERS = [0, 1, 2, 3, 4]  # Kafka walks hash maps, and only for such ids is its
 STEPS = 50
 UNCLEAN = "unclean.leader.election.enable"
 KAFKA_STORAGE_ERROR = 56
-
-T = TypeVar("T")
 
 
 def ids(brokers: Iterable[int]) -> str:
@@ -133,7 +128,7 @@ class Generator:
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
 
-    def some(self, among: Iterable[T], most: int) -> list[T]:
+    def some[T](self, among: Iterable[T], most: int) -> list[T]:
         items = list(among)
         return self.random.sample(items, min(len(items), self.random.randint(1, most)))
 

@@ -3,8 +3,6 @@
 A rule names both the situation and the two outcomes, so that it hides no other difference.
 """
 
-from __future__ import annotations
-
 from itertools import takewhile
 
 from difference import Difference

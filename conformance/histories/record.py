@@ -1,7 +1,5 @@
 """Records a history under one controller, through "judge play"."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """A recording: the steps of a history, each with the state in which it left the cluster."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Collection, Iterable

@@ -18,8 +18,12 @@ tools() {
   venv=$root/.cache/python/$1-$(cksum <"$here/constraints.txt" | cut -d' ' -f1)
   bin=$venv/bin
   [ ! -e "$venv/.complete" ] || return 0
+  if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 15))'; then
+    echo "python: python3 must be Python 3.15 or later; install it from https://www.python.org/downloads/" >&2
+    exit 1
+  fi
   if ! python3 -m venv --clear "$venv" || ! "$bin/python" -m pip install -q --disable-pip-version-check -c "$here/constraints.txt" "${@:2}"; then
-    echo "python: cannot install ${*:2}; that needs Python 3.10 or later with its venv module (on Debian: make deps)" >&2
+    echo "python: cannot install ${*:2}; that needs Python's venv module and access to PyPI" >&2
     exit 1
   fi
   touch "$venv/.complete"

@@ -52,8 +52,7 @@ def go(*args: str) -> str:
     root = Path(__file__).resolve().parent.parent.parent
     if not (root / "go.mod").exists():
         raise SystemExit(
-            "zkcontroller: the Go source is not beside this folder; install from a whole clone or its git URL, "
-            "with pip 21.3 or later"
+            "zkcontroller: the Go source is not beside this folder; install from a whole clone or its git URL"
         )
     command = shutil.which(os.environ.get("GO") or "go")
     if not command:

@@ -1,7 +1,5 @@
 """Tracks who has set each fault on requests, and decides whether one that hit nothing warns or fails a test."""
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager

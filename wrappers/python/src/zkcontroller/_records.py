@@ -1,7 +1,5 @@
 """The records of a topic, as the program's admin port returns them."""
 
-from __future__ import annotations
-
 from base64 import b64decode
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Warnings that point at the user's code. No filter makes them raise."""
 
-from __future__ import annotations
-
 import inspect
 import os
 import warnings

@@ -1,7 +1,5 @@
 """Makes the calls of the table in CALLS_TABLE, which must give the same results in Go and Java."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

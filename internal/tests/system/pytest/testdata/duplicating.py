@@ -1,7 +1,5 @@
 """A test of a producer that retries. The Go test reads which cases fail, and why."""
 
-from __future__ import annotations
-
 import pytest
 from confluent_kafka import Producer
 

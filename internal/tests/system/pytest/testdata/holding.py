@@ -1,7 +1,5 @@
 """Held reassignments, with confluent-kafka."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """The two faults by which a leader loses records, with confluent-kafka."""
 
-from __future__ import annotations
-
 import pytest
 from confluent_kafka import Producer
 

@@ -1,7 +1,5 @@
 """Tests whose faults hit nothing. The Go test reads which of them fail and warn, as their names say."""
 
-from __future__ import annotations
-
 import unittest
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The wait for a group that reads, with confluent-kafka's default of auto.offset.reset=latest."""
 
-from __future__ import annotations
-
 import time
 from concurrent.futures import ThreadPoolExecutor
 
