@@ -1,10 +1,10 @@
 # shellcheck shell=bash disable=SC2154 # part of ../clients, which sets the variables
 # The library comes from PyPI and its tests from Git. Their fixture for a class of tests, which
 # starts a Docker container, is replaced by one that names the brokers.
-version=0.14.0
+version=0.15.0
 git -c advice.detachedHead=false clone -q --depth 1 --branch "v$version" "${AIOKAFKA_REPOSITORY:-https://github.com/aio-libs/aiokafka}" "$work/git"
 python3 -m venv "$work/venv"
-"$work/venv/bin/pip" install -q "aiokafka==$version" pytest==9.0.2 pytest-asyncio==1.3.0 pytest-timeout docker==7.1.0
+"$work/venv/bin/pip" install -q "aiokafka==$version" pytest==9.2.0 pytest-asyncio==1.5.0 pytest-timeout docker==7.2.0
 mkdir "$work/src"
 mv "$work/git/tests" "$work/src"
 cd "$work/src" || exit

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # part of ../clients, which sets the variables
 # The suite expects Docker containers behind Toxiproxy. Its tests of transactions break no
 # connections, so they get the brokers directly, and dev stops and starts a broker for them.
-source_of github.com/IBM/sarama v1.61.1
+source_of github.com/IBM/sarama v1.63.0
 cd "$work/src" || exit
 sed -i -E 's/^func (existingEnvironment|resetProxies|(start|stop)DockerTestBroker)\(/func original_\1(/' functional_test.go
 cp "$here/clients.d/sarama_test.go.txt" functional_outside_test.go
