@@ -9,6 +9,8 @@ build_runner() (
   set -e
   rm -rf "$source" && mkdir -p "$source" && cd "$source"
   tar -xzf "$work/$(npm pack --silent --pack-destination "$work" "$package")" --strip-components 3 package/deps/librdkafka
+  # Debian 12's RapidJSON has an error in a template that nothing uses, which GCC reports without this flag.
+  export CXXFLAGS=-Wno-template-body
   bash ./configure --disable-optimization --disable-debug-symbols --disable-{ssl,gssapi,curl,zstd,lz4-ext}
   grep -q 'define WITH_RAPIDJSON 1' config.h || { echo "RapidJSON is missing (Debian: rapidjson-dev)" && exit 1; }
   make -j2 -C src librdkafka.a
@@ -16,7 +18,7 @@ build_runner() (
   cd tests
   files=()
   for n in ${numbers//,/ }; do files+=("$n"-*.c*); done
-  gcc -w -no-pie -I../src -I../src-cpp -o runner "${files[@]}" test.c rusage.c testcpp.cpp sockem.c sockem_ctrl.c \
+  gcc -w "$CXXFLAGS" -no-pie -I../src -I../src-cpp -o runner "${files[@]}" test.c rusage.c testcpp.cpp sockem.c sockem_ctrl.c \
     ../src-cpp/librdkafka++.a ../src/librdkafka.a -lstdc++ -lz -lm -ldl -lpthread -Wl,--unresolved-symbols=ignore-all
 )
 mkdir -p "$cache"
