@@ -4,6 +4,7 @@
 # because Debian 12's are too old.
 #
 # Exit codes: 0 nothing is missing any more; 3 a toolchain is missing, this is not root on Debian, or apt-get failed.
+# shellcheck disable=SC2317 # functions are called by name, through need
 set -euo pipefail
 missing=()
 need() { # PACKAGES CHECK...: the packages are missing if the check fails
@@ -54,6 +55,7 @@ need shellcheck has shellcheck
 need g++ has g++
 need rapidjson-dev test -e /usr/include/rapidjson/document.h
 need zlib1g-dev test -e /usr/include/zlib.h
+need python3.11 has python3.11 # for an old client that has no later wheel
 
 if [ ${#missing[@]} = 0 ]; then
   echo "deps: no Debian package is missing"

@@ -65,7 +65,7 @@ runjudge() { # JUDGE
     build
     "$1"
   else
-    echo "--- $1: FAILED, no $need; install it (Debian: default-jdk-headless, maven, python3-venv, npm, g++, git)"
+    echo "--- $1: FAILED, no $need; install it (see make deps)"
     return 1
   fi
 }

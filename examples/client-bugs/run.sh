@@ -42,7 +42,7 @@ install() {
     ;;
   kafka-clients)
     mvn -q -B -f "$here/java/pom.xml" -Dkafka.version="$2" -DoutputDirectory="$PWD" \
-      org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+      org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
     ;;
   sarama) cp "$here"/go/go.{mod,sum} . && $go get "github.com/Shopify/sarama@v$2" ;;
   kafka-go) cp "$here"/go/go.{mod,sum} . && $go get "github.com/segmentio/kafka-go@v$2" ;;
