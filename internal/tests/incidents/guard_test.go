@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -57,8 +58,10 @@ func TestGuardOnKafka(t *testing.T) {
 	}
 }
 
-// controllersLog returns what the running instance of "run" has logged.
-func (r *realSite) controllersLog() string { return r.controllers[ourID].Output() }
+// controllersLog returns what the latest instance of "run" has logged, also if it was told to end.
+func (r *realSite) controllersLog() string {
+	return cmp.Or(r.controllers[ourID], r.stopping[ourID]).Output()
+}
 
 // guardFailures returns the broken promises. A script whose name begins with "saves" must also lose no record.
 func guardFailures(s script, o outcome) []difference {
