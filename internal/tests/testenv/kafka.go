@@ -2,6 +2,7 @@ package testenv
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -112,6 +113,9 @@ func newKafka(port int, dir, zk, version string, props []string) (*KafkaServer, 
 func (k *KafkaServer) Start() error {
 	k.out = &tail{}
 	k.cmd = k.java("kafka.Kafka", k.properties())
+	if err := k.chooseJava(); err != nil {
+		return err
+	}
 	k.cmd.Stdout, k.cmd.Stderr = k.out, k.out
 	if err := k.cmd.Start(); err != nil {
 		return fmt.Errorf("start Kafka %s: %w", k.Version, err)
@@ -128,6 +132,21 @@ func (k *KafkaServer) java(classAndArgs ...string) *exec.Cmd {
 		"-Dlog4j2.statusLoggerLevel=OFF", // Kafka 4 logs through reload4j here, and its unused Log4j 2 would complain
 		"-Dlog4j.configuration=file:" + filepath.Join(k.dir, "log4j.properties"), "-cp", filepath.Join(JarsDir(), k.Version, "*")}
 	return Command(context.Background(), "java", slices.Concat(k.flags, flags, classAndArgs)...)
+}
+
+// chooseJava gives the broker Java 17 if it needs that. Before 3.9.1, Kafka's SASL calls Subject.getSubject,
+// which Java 25 refuses.
+func (k *KafkaServer) chooseJava() error {
+	properties, err := os.ReadFile(k.properties())
+	if err != nil || k.Version >= "3.9.1" || !bytes.Contains(properties, []byte("sasl.")) {
+		return err
+	}
+	found, _ := filepath.Glob(cmp.Or(os.Getenv("TEST_JAVA17"), "/usr/lib/jvm/java-17-*/bin/java"))
+	if len(found) == 0 {
+		return fmt.Errorf("SASL in Kafka %s needs Java 17; install it (on Debian: make deps), or name its java in TEST_JAVA17", k.Version)
+	}
+	k.cmd.Path, k.cmd.Args[0] = found[0], found[0]
+	return nil
 }
 
 func (k *KafkaServer) properties() string { return filepath.Join(k.dir, "server.properties") }
