@@ -23,6 +23,7 @@ has_compose() { docker compose version || has docker-compose; }
 
 code=0
 toolchain() { # NAME LEAST_VERSION COMMAND...: the first number that the command prints is the version
+  [ -z "${SUDO_USER:-}" ] || return 0 # sudo has replaced the user's PATH
   if ! [[ $("${@:3}" 2>/dev/null) =~ [0-9]+(\.[0-9]+)* ]] || ! printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort -CV; then
     echo "deps: install $1 $2 or later yourself, and put it first in PATH" >&2
     code=3
@@ -39,6 +40,8 @@ need kcat has kcat
 need "krb5-kdc krb5-admin-server krb5-user" has_kerberos
 need procps has ps
 need zookeeper test -e /usr/share/java/zookeeper.jar # of another release than the jars
+# make incidents, for SASL in old releases of Kafka
+need openjdk-17-jre-headless compgen -G '/usr/lib/jvm/java-17-*/bin/java'
 # make test-containers; BusyBox goes into the stand-in image of scripts/images.sh
 need "docker.io iptables" has_docker
 need docker-compose has_compose

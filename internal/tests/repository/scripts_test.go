@@ -35,7 +35,7 @@ func runWithoutRealParts(t *testing.T, args ...string) (string, error) {
 	}
 	cmd := exec.Command("bash", args...)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "TEST_RESULTS=")
+	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "TEST_RESULTS=", "SUDO_USER=")
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
