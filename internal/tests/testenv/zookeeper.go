@@ -228,6 +228,9 @@ func (z *ZKServer) start() error {
 		return err
 	}
 	args := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"}
+	if z.Set == "debian" { // only Debian's own JVM looks there for Snappy
+		args = append(args, "-Djava.library.path=/usr/lib/x86_64-linux-gnu/jni:/usr/lib/aarch64-linux-gnu/jni")
+	}
 	args = append(append(args, archiveFlags(z.Set)...), z.cfg.props...)
 	return z.run(exec.Command("java", append(args, "-cp", classpath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", file)...))
 }
