@@ -29,6 +29,7 @@ func TestStoryCutsNoBrokersHeading(t *testing.T) {
 		p.hasRoomFor(".drawn-brokers h3")
 		p.screenshot(name)
 		p.click("#leave")
+		p.until(`document.getElementById("stories")`) // Chromium may never answer a screenshot during a navigation
 	}
 }
 

@@ -1,8 +1,13 @@
 package browser
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // showsWhole checks the present step in three windows and both schemes, and keeps a picture of each.
@@ -95,8 +100,11 @@ func TestDrawingTellsWhyAReplacedLeadersWritesWait(t *testing.T) {
 	t.Parallel()
 	dev := startDev(t, "--lag-time", "2s")
 	dev.createTopic("orders", "2:3:1")
-	client := dev.client()
-	dev.produce(client, orders(1, 30)...) // from now on it knows broker 2 as the leader
+	onlyBroker2 := func(ctx context.Context, network, _ string) (net.Conn, error) { // the others would name the new leader
+		return new(net.Dialer).DialContext(ctx, network, strings.Split(dev.brokers, ",")[1])
+	}
+	client := dev.client(kgo.Dialer(onlyBroker2))
+	dev.produce(client, orders(1, 30)...)
 	dev.fault("cut-zookeeper", 2)
 	p := open(t, dev.host, "/")
 	p.untilStep("broker 3 is elected")
