@@ -24,6 +24,7 @@ func (r repeating) Read(p []byte) (int, error) {
 
 func TestOversizedEventsAreRefused(t *testing.T) {
 	memorycap.Run(t, 512<<20, func() {
+		//lint:ignore SA1019 stored event logs have this format
 		zeros := `"` + base64.StdEncoding.EncodeToString(s2.Encode(nil, make([]byte, blockSize))) + `"`
 		const form1, form2 = `{"seq":1,"event":"Startup",`, `{"seq":1,"run":"a",`
 		for _, c := range []struct {

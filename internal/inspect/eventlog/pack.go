@@ -126,6 +126,7 @@ func (p *packer) compress(n int) {
 	rest := p.buf
 	for len(rest) >= n {
 		block := rest[:min(len(rest), blockSize)]
+		//lint:ignore SA1019 stored event logs have this format
 		p.scratch = s2.Encode(p.scratch[:cap(p.scratch)], block)
 		p.blocks, rest = append(p.blocks, bytes.Clone(p.scratch)), rest[len(block):]
 	}
