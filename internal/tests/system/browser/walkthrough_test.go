@@ -152,7 +152,7 @@ func (w *walk) pauseAFollower() {
 	w.act("Pause broker 3")
 
 	w.readTo("The producer's writes wait")
-	w.untilText("#health", "writes to 1 partition wait for broker 3")
+	w.untilText("#health", "Writes to 1 partition wait for broker 3") // it begins the headline only until the ISR shrinks
 	w.screenshot("paused")
 	w.readTo("removes that follower from the ISR")
 	w.seesRoles("payments-0", "- leader out")
