@@ -32,7 +32,10 @@ func Run(t *testing.T, limit uint64, test func()) {
 		t.Skipf("cannot find the test binary: %v", err)
 	}
 	child := testenv.Command(t.Context(), program, "-test.v", "-test.run=^"+t.Name()+"$")
-	child.Env = append(os.Environ(), childVariable+"="+t.Name(), "GOMAXPROCS=2") // the stacks of threads count too
+	child.Env = append(os.Environ(), childVariable+"="+t.Name(),
+		"GOMAXPROCS=2", // the stacks of threads count too
+		"GOGC=",        // so does garbage, which the Makefile's setting lets grow to four times the live heap
+	)
 	out, err := child.CombinedOutput()
 	switch {
 	case err == nil && bytes.Contains(out, []byte("--- SKIP: "+t.Name()+" ")):
