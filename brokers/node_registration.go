@@ -69,7 +69,6 @@ type registrar struct {
 	does    behaviour
 	board   *Board
 	session int64
-	payload []byte // encoded once and reused after a session expiry
 }
 
 // ownership identifies the owner of an existing registration.
@@ -106,16 +105,15 @@ func (r *registrar) register(ctx context.Context, store Store, now time.Time) (e
 			r.board.claim(r.opts.ID, nil)
 		}
 	}()
-	if r.payload == nil {
-		r.payload = zkpaths.EncodeBroker(zkpaths.Registration{
-			Broker:  kafka.Broker{ID: r.opts.ID, Endpoints: r.opts.Endpoints, Rack: r.opts.Rack, HasRack: r.opts.HasRack},
-			JMXPort: -1, Version: registrationVersion(r.opts), Timestamp: now.UnixMilli(),
-		})
-	}
+	// A new session gets a new timestamp, as in Kafka. An old one would pass for a registration by hand.
+	payload := zkpaths.EncodeBroker(zkpaths.Registration{
+		Broker:  kafka.Broker{ID: r.opts.ID, Endpoints: r.opts.Endpoints, Rack: r.opts.Rack, HasRack: r.opts.HasRack},
+		JMXPort: -1, Version: registrationVersion(r.opts), Timestamp: now.UnixMilli(),
+	})
 	path := zkpaths.BrokerPath(r.opts.ID)
 	for range maxRegisterRounds {
 		session := store.Session()
-		created, czxid, err := r.create(ctx, store, path)
+		created, czxid, err := r.create(ctx, store, path, payload)
 		if err != nil && !errors.Is(err, zkpaths.ErrUnknownOutcome) {
 			return 0, err
 		}
@@ -153,14 +151,14 @@ func (r *registrar) register(ctx context.Context, store Store, now time.Time) (e
 
 // create tries to make the node: in one transaction from 2.2 on, so that its
 // data version is 1 and the transaction's id its czxid (spec/broker.md §1.3).
-func (r *registrar) create(ctx context.Context, store Store, path string) (created bool, czxid int64, err error) {
+func (r *registrar) create(ctx context.Context, store Store, path string, payload []byte) (created bool, czxid int64, err error) {
 	var writes []zkpaths.Write
 	var out []zkpaths.Outcome
 	if r.does.brokerEpochs {
-		writes = []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: path}, {Op: zkpaths.Set, Path: path, Data: r.payload, Version: 0}}
+		writes = []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: path}, {Op: zkpaths.Set, Path: path, Data: payload, Version: 0}}
 		out, err = store.Transact(ctx, writes)
 	} else {
-		writes = []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: path, Data: r.payload}}
+		writes = []zkpaths.Write{{Op: zkpaths.CreateEphemeral, Path: path, Data: payload}}
 		out, err = store.Write(ctx, zkpaths.Unfenced, writes)
 	}
 	if err != nil {

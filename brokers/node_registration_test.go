@@ -15,7 +15,7 @@ func TestRegistrationReportsTheRefusedWrite(t *testing.T) {
 	store := sim.NewStore(sim.NewZooKeeper(), nil)
 	store.Inject(sim.Fault{Op: "set", Code: zkpaths.Failed})
 	r := registrar{does: behaviour{brokerEpochs: true}}
-	_, _, err := r.create(t.Context(), store, zkpaths.BrokerPath(1))
+	_, _, err := r.create(t.Context(), store, zkpaths.BrokerPath(1), nil)
 	if want := "set /brokers/ids/1: fault injected"; err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
@@ -37,8 +37,12 @@ func TestRegistrationHasTheRack(t *testing.T) {
 		if _, err := r.register(t.Context(), store, time.Time{}); err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Contains(string(r.payload), `"rack":"`+c.rack+`"`); got != c.want {
-			t.Errorf("Rack %q, HasRack %t: registered %s", c.rack, c.flag, r.payload)
+		nodes, err := store.Read(t.Context(), []zkpaths.Read{{Op: zkpaths.GetData, Path: zkpaths.BrokerPath(1)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(string(nodes[0].Data), `"rack":"`+c.rack+`"`); got != c.want {
+			t.Errorf("Rack %q, HasRack %t: registered %s", c.rack, c.flag, nodes[0].Data)
 		}
 	}
 }
