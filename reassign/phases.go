@@ -235,6 +235,13 @@ func (rm *Manager) switchToTargets(ctx context.Context, ps []*statemachine.Parti
 		added = append(added, statemachine.Replicas(p, p.Assignment.Adding)...)
 		removed = append(removed, statemachine.Replicas(p, p.Assignment.Removing)...)
 	}
+	for _, r := range added {
+		// A2 cannot create a replica on the leader, which an overwritten replica list may have left out. Kafka's B1
+		// then fails, and the replica has no state until the next controller.
+		if r.Replica(r.Broker) == statemachine.NonExistentReplica {
+			rm.ReplicaStateMachine.SetReplica(r, statemachine.NewReplica)
+		}
+	}
 	var elected []statemachine.PartitionChange
 	err := rm.Outbox.Merge(func() (err error) {
 		if err := rm.ReplicaStateMachine.HandleStateChanges(ctx, added, statemachine.OnlineReplica); err != nil { // B1
