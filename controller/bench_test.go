@@ -79,7 +79,11 @@ func newPlacedRig(b testing.TB, brokers, partitions int, replicasOf func(partiti
 	}
 	seed(zkpaths.Feature, zkpaths.EncodeFeatures(zkpaths.Features{Version: 2, Status: zkpaths.FeaturesEnabled}))
 	for id := range kafka.BrokerID(brokers) {
-		seed(zkpaths.BrokerPath(id), zkpaths.EncodeBroker(sim.Registration(id)))
+		registration := zkserver.Saved{Path: zkpaths.BrokerPath(id), Data: zkpaths.EncodeBroker(sim.Registration(id)),
+			Mode: zkserver.Ephemeral, Stat: zkserver.Stat{EphemeralOwner: r.zk.NewSession()}}
+		if err := r.zk.Seed(registration); err != nil {
+			b.Fatal(err)
+		}
 	}
 	for t := range partitions / 100 {
 		topic := zkpaths.Topic{Version: 3, ID: kafka.TopicID{byte(t >> 8), byte(t), 1}}

@@ -139,7 +139,7 @@ func decodeBroker(data []byte) (r Registration, err error) {
 			return r, err
 		}
 	}
-	if o.has("timestamp") { // informational, so an invalid one is ignored
+	if o.has("timestamp") { // Kafka never reads it, so an invalid one counts as missing
 		r.Timestamp, _ = o.textInteger("timestamp")
 	}
 	if o.has("rack") && string(o["rack"]) != "null" {

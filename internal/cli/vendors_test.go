@@ -30,7 +30,7 @@ func wantFromTree(t *testing.T, g *treetest.Builder, texts map[string]string) {
 func TestBrokersOfHortonworksAreLive(t *testing.T) {
 	g := treetest.Healthy()
 	for id := kafka.BrokerID(11); id <= 13; id++ {
-		g.Set(zkpaths.BrokerPath(id), fmt.Appendf(nil, `{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"1","endpoints":["PLAINTEXTSASL://w%d.test:6667"]}`, id))
+		g.Set(zkpaths.BrokerPath(id), fmt.Appendf(nil, `{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"%d","endpoints":["PLAINTEXTSASL://w%d.test:6667"]}`, treetest.Mtime, id))
 	}
 	wantFromTree(t, g, map[string]string{
 		"doctor --confirm 0 --probe=false":                      "0 errors, 0 warnings",

@@ -57,3 +57,39 @@ func TestOnlyBrokersNeedTheClusterID(t *testing.T) {
 		}
 	}
 }
+
+func TestTimestampShowsTheHand(t *testing.T) {
+	const now, year = 1_800_000_000_000, 365 * 24 * 3600 * 1000
+	var (
+		persistent = zkpaths.Stat{Czxid: 5, Mzxid: 5, Mtime: now}
+		created    = zkpaths.Stat{EphemeralOwner: 1, Czxid: 5, Mzxid: 5, Mtime: now}
+		corrected  = zkpaths.Stat{EphemeralOwner: 1, Czxid: 5, Mzxid: 6, Version: 1, Mtime: now}
+		setAtOnce  = zkpaths.Stat{EphemeralOwner: 1, Czxid: 5, Mzxid: 5, Version: 1, Mtime: now}
+		setAgain   = zkpaths.Stat{EphemeralOwner: 1, Czxid: 5, Mzxid: 6, Version: 2, Mtime: now}
+	)
+	for name, c := range map[string]struct {
+		stat      zkpaths.Stat
+		timestamp int64
+		want      bool
+	}{
+		"persistent":           {persistent, now, true},
+		"present":              {created, now, false},
+		"ahead":                {created, now + 2*year, false},
+		"a year old":           {created, now - year, false},
+		"older":                {created, now - year - 1, true},
+		"missing":              {created, 0, true},
+		"missing, corrected":   {corrected, 0, true},
+		"missing, set at once": {setAtOnce, 0, false},
+		"missing, set again":   {setAgain, 0, false},
+	} {
+		for version := 1; version <= 5; version++ {
+			endpoints := []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}}
+			r := zkpaths.Registration{Version: version, Broker: kafka.Broker{Endpoints: endpoints}, Timestamp: c.timestamp}
+			plainly := PlainlyByHand(c.stat, r)
+			withID := ByHand(zkpaths.Node{Stat: c.stat, Data: zkpaths.EncodeBroker(r)}, zkpaths.Node{Code: zkpaths.OK})
+			if plainly != c.want || withID != c.want {
+				t.Errorf("%s, version %d: PlainlyByHand is %t, and ByHand beside a cluster id is %t", name, version, plainly, withID)
+			}
+		}
+	}
+}

@@ -23,7 +23,7 @@ var zkCliStep = regexp.MustCompile(`(?m)^(\d)> (.*)\n([^\d\n].*\n)?`)
 func TestApacheZkCliPlaysBrokers(t *testing.T) {
 	zk := testenv.ZooKeeper(t, testenv.On(testenv.Apache))
 	testenv.DependOnProgram()
-	ownPorts := strings.NewReplacer("127.0.0.1:2181", zk.Addr(),
+	ownPorts := strings.NewReplacer("127.0.0.1:2181", zk.Addr(), "9097", fmt.Sprint(testenv.FreePort(t)),
 		"29091", fmt.Sprint(testenv.FreePort(t)), "29092", fmt.Sprint(testenv.FreePort(t)), "29093", fmt.Sprint(testenv.FreePort(t)))
 	section := ownPorts.Replace(Section(t, znodes, byHandWalk))
 	blocks := codeBlock.FindAllStringSubmatch(section, -1)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/messages/control"
@@ -98,7 +99,7 @@ func remove(path string) zkpaths.Write {
 }
 
 func registration(id kafka.BrokerID, port int32) []byte {
-	return zkpaths.EncodeBroker(zkpaths.Registration{Broker: kafka.Broker{ID: id,
+	return zkpaths.EncodeBroker(zkpaths.Registration{Timestamp: time.Now().UnixMilli(), Broker: kafka.Broker{ID: id,
 		Endpoints: []kafka.Endpoint{{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: port}}}})
 }
 

@@ -2,6 +2,7 @@ package rehearsal
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -308,7 +309,8 @@ func TestDualWrite(t *testing.T) {
 func TestOtherVendorsProtocol(t *testing.T) {
 	tree := given(func(g *treetest.Builder) {
 		for z := range g.Below(zkpaths.BrokerIDs) {
-			g.Set(z.Path, []byte(`{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"1","endpoints":["PLAINTEXTSASL://w`+z.Path[len(z.Path)-2:]+`.test:6667"]}`))
+			g.Set(z.Path, fmt.Appendf(nil, `{"version":3,"host":null,"port":-1,"jmx_port":-1,"timestamp":"%d","endpoints":["PLAINTEXTSASL://w%s.test:6667"]}`,
+				treetest.Mtime, z.Path[len(z.Path)-2:]))
 		}
 	})
 	r := run(t, tree, Restart{ids{12}}, Options{InferRelease: true})

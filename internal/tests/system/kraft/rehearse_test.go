@@ -112,7 +112,7 @@ func TestRehearseSecuredCluster(t *testing.T) {
 	tree, port := krafttest.Named("delegation-token-key").Tree(), watchedPort(t)
 	address := fmt.Sprint("127.0.0.1:", port)
 	for id := range kafka.BrokerID(3) {
-		tree.Set(zkpaths.BrokerPath(id+1), zkpaths.EncodeBroker(zkpaths.Registration{Broker: kafka.Broker{
+		tree.Set(zkpaths.BrokerPath(id+1), zkpaths.EncodeBroker(zkpaths.Registration{Timestamp: treetest.Mtime, Broker: kafka.Broker{
 			Endpoints: []kafka.Endpoint{{Listener: "INTERNAL", Protocol: kafka.SSL, Host: "127.0.0.1", Port: watchedPort(t)}}}}))
 	}
 	tree.Set(zkpaths.BrokerPath(3), []byte(`{"version":5,"endpoints":["INTERNAL://`+address))

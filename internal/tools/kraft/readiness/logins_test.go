@@ -28,7 +28,7 @@ func listeningWith(protocol kafka.SecurityProtocol) *treetest.Builder {
 	g := krafttest.Base()
 	for id := kafka.BrokerID(1); id <= 3; id++ {
 		b := kafka.Broker{ID: id, Endpoints: []kafka.Endpoint{{Listener: "INTERNAL", Protocol: protocol, Host: "k.example.net", Port: 9090 + int32(id)}}}
-		g.Set(zkpaths.BrokerPath(id), zkpaths.EncodeBroker(zkpaths.Registration{Broker: b, JMXPort: -1}))
+		g.Set(zkpaths.BrokerPath(id), zkpaths.EncodeBroker(zkpaths.Registration{Broker: b, JMXPort: -1, Timestamp: treetest.Mtime}))
 	}
 	return g
 }
