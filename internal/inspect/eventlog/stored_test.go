@@ -61,7 +61,7 @@ func TestStoredLogs(t *testing.T) {
 			if res.Exit != report.OK && res.Exit != report.Incomplete {
 				t.Errorf("exit %q, difference %+v", res.Exit, res.Difference)
 			}
-			if name := filepath.Base(path); (name == "revision10.jsonl.gz" || name == "revision11.jsonl.gz") && res.Exit != report.OK {
+			if name := filepath.Base(path); slices.Contains([]string{"revision10.jsonl.gz", "revision11.jsonl.gz", "revision12.jsonl.gz"}, name) && res.Exit != report.OK {
 				t.Error("the log of one of the last releases does not replay to its end")
 			}
 			for _, run := range res.Runs {
