@@ -84,3 +84,24 @@ func TestChecksLogInToTheBrokersOfSecureDev(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
+
+// The commands judge by the znode alone. The brokers of a cluster that has lost /cluster/id must still be asked.
+func TestEphemeralRegistrationIsAskedOnlyWithAPresentTimestamp(t *testing.T) {
+	t.Parallel()
+	serve := func(timestamp int64) string {
+		g := treetest.New()
+		g.Broker(1, "")
+		g.Controller(1000)
+		z, _ := g.Get(zkpaths.BrokerPath(1))
+		z.Data = fmt.Appendf(nil, `{"version":1,"host":"127.0.0.1","port":%d,"timestamp":"%d"}`, testenv.FreePort(t), timestamp)
+		g.Put(z)
+		g.Delete(zkpaths.ClusterID)
+		return " --zookeeper " + treetest.Serve(t, g.Tree)
+	}
+	const doctor = "doctor --confirm 0 --ignore cluster-id-missing"
+	old, present := serve(1), serve(treetest.Mtime)
+	rehearsed(t, doctor+old, 0, "registered by hand, so not asked")
+	expectZooKeeperExit(t, "topics create t"+old, 0, "created")
+	rehearsed(t, doctor+present, 5)
+	expectZooKeeperExit(t, "topics create t"+present, 4, "--partitions")
+}
