@@ -148,6 +148,8 @@ def suites(seeds: int, full: bool) -> list[Suite]:
         Suite("seeds-tapped", SIM, "^TestSimulation$", seeds=few_seeds, mode="tapped"),
         Suite("search", SIM, "^TestSearchPaths$", search=True, faults=3 if full else 2),
         Suite("controller", "controller"),
+        Suite("reassign", "reassign"),
+        Suite("deletion", "controller/internal/deletion"),
         Suite("badinput", "internal/tests/badinput"),
         Suite("brokers", BROKERS, "^TestSeededCluster$", seeds=seeds),
     ]
@@ -212,12 +214,13 @@ def insert_calls(tree: Path) -> None:
         rewrite(product, declaration, rf"\g<0> {statement};")
     (tree / "controller" / "transcript_hook.go").write_text(HOOK)
 
-    for package in {suite.package for suite in suites(1, full=True)} - {BROKERS}:
-        for path in (tree / package).glob("*_test.go"):
-            text = path.read_text().replace("t.Parallel()", "")  # runs must not overlap
-            text = re.sub(r"func(?: Test\w*)?\(t \*testing\.T(?:, [^()]*)?\) \{", r"\g<0> transcript_.Begin(t);", text)
-            text = re.sub(r"d \*datadriven\.TestData\) string \{", r'\g<0> transcript_.Line("scenario", d.Pos);', text)
-            write_with_import(path, text)
+    packages = {suite.package for suite in suites(1, full=True)} - {BROKERS}
+    tests = [path for package in packages for path in (tree / package).glob("*_test.go")]
+    for path in [*tests, *tree.glob("internal/tests/scenario/files.go")]:
+        text = path.read_text().replace("t.Parallel()", "")  # runs must not overlap
+        text = re.sub(r"func(?: Test\w*)?\(t \*testing\.T(?:, [^()]*)?\) \{", r"\g<0> transcript_.Begin(t);", text)
+        text = re.sub(r"d \*datadriven\.TestData\) string \{", r'\g<0> transcript_.Line("scenario", d.Pos);', text)
+        write_with_import(path, text)
 
 
 def hook_files() -> list[Path]:
