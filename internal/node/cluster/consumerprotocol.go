@@ -55,7 +55,7 @@ func expectEarlierConsumers(p *brokernode.BrokerOptions) {
 
 func (o ClusterOptions) whyNoConsumerProtocol(plans []brokernode.BrokerOptions) string {
 	switch {
-	case o.external != nil:
+	case o.external != nil && !o.external.temporary:
 		return "real brokers that share the ZooKeeper could not coordinate its groups; leave out --zookeeper"
 	case o.KRaft != nil:
 		return "a migration to KRaft hands the groups to real brokers; use a cluster without --kraft-migration or zktest.KRaftMigration"

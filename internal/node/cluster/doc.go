@@ -5,5 +5,5 @@
 // one of the brokers, and moves away before a fault stops that broker; ControllerID takes over only
 // while no broker can. StartCluster expires sessions left by a previous run. Close stops the
 // controller first, so that stopping brokers are not removed from ISRs. UseExternal gives a Cluster
-// somebody else's ZooKeeper instead.
+// somebody else's ZooKeeper instead, and UseTemporary a chroot there that is deleted afterward.
 package cluster

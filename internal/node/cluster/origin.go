@@ -48,6 +48,8 @@ func (c *Cluster) IsFixture() bool { return c.origin.Load() != nil }
 func (c *Cluster) refuseReset() error {
 	const remedy = "; use heal and delete-topic, or start a new cluster"
 	switch {
+	case c.o.external != nil && c.o.external.temporary:
+		return errkind.NotNow("reset needs the embedded ZooKeeper, which OnZooKeeper has replaced" + remedy)
 	case c.o.external != nil:
 		return errkind.NotNow("reset would delete znodes in a ZooKeeper that is not the cluster's own" + remedy)
 	case !c.o.Server.InMemory():

@@ -3,7 +3,7 @@
 //
 // The type of an event does not reveal its cause: a TopicChange may come from a
 // watch, a retry timer or the controller itself. So its source wraps it, and the
-// controller unwraps it. Nothing is wrapped unless a record file or an admin port is open.
+// controller unwraps it. Without a record file or an admin port, only the watches of a test cluster are wrapped.
 package cause
 
 import (
