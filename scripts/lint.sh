@@ -25,7 +25,7 @@ if [ ! -x "$bin/staticcheck-$staticcheck" ]; then
   fi
   mv "$bin/staticcheck" "$bin/staticcheck-$staticcheck"
 fi
-for module in . bench/kfake conformance examples/virtual-time internal/tests/system internal/tests/system/defaults/testdata/go; do
+for module in . bench/kfake conformance examples/testcontainers examples/virtual-time internal/tests/system internal/tests/system/defaults/testdata/go; do
   (cd $module && $go vet ./...) || code=1
   (cd $module && "$bin/staticcheck-$staticcheck" ./...) || code=1
 done

@@ -103,6 +103,8 @@ func (r *Reader) Follow(page, text string) {
 		case language == "steps":
 			r.awaitSteps(event.FindAllString(code, -1))
 		case language == "python" && page == "README.md": // package system/pytest runs it
+		case language == "go" && page == "README.md":
+			r.compareExcerpt(code, "examples/testcontainers/reassign_test.go")
 		case language == "mermaid" && page == ControllerGuide: // see TestDiagramsAreTheStateMachines
 		case language == "" && strings.Contains(code, "─►"): // a drawing
 		default:
@@ -111,6 +113,16 @@ func (r *Reader) Follow(page, text string) {
 	}
 	if all := len(prompt.FindAllString(text, -1)); compared != all {
 		r.Errorf("ran %d of the page's %d commands with output", compared, all)
+	}
+}
+
+// compareExcerpt checks that each part of code between lines of "..." is in a file, where it is indented once.
+func (r *Reader) compareExcerpt(code, file string) {
+	source := strings.ReplaceAll(Read(r.T, file), "\n\t", "\n")
+	for part := range strings.SplitSeq(code, "...\n") {
+		if !strings.Contains(source, part) {
+			r.Errorf("%s lacks these lines:\n%s", file, part)
+		}
 	}
 }
 
