@@ -16,7 +16,7 @@ func ArchiveClasses(t *testing.T, releases ...string) {
 		if len(archiveFlags(release)) > 0 {
 			continue
 		}
-		zkFlags, keepZK := newArchive(t, defaultZKJars)
+		zkFlags, keepZK := newArchive(t, ZKJars())
 		z := ZooKeeper(t, On(Apache), func(c *zkConfig) { c.props = zkFlags })
 		k, err := newKafka(FreePort(t), t.TempDir(), z.Addr(), release, nil)
 		if err != nil {

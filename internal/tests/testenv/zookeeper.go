@@ -44,7 +44,8 @@ func Chosen(t testing.TB) ZKKind {
 	}
 }
 
-const defaultZKJars = "zk-3.9.5"
+// ZKJars returns the set of jars of Apache ZooKeeper's server and client, for tests that name none.
+func ZKJars() string { return cmp.Or(os.Getenv("TEST_ZOOKEEPER_JARS"), "zk-3.9.5") }
 
 // ZKOption changes how a ZooKeeper server is started.
 type ZKOption func(*zkConfig)
@@ -52,7 +53,7 @@ type ZKOption func(*zkConfig)
 type zkConfig struct {
 	kind    ZKKind
 	program string // path of zkcontroller, for Program
-	jars    string // set of jars; "" selects defaultZKJars
+	jars    string // set of jars; "" selects ZKJars
 	tick    time.Duration
 	keys    map[string]string
 	props   []string
@@ -183,7 +184,7 @@ func newZKServer(dir string, opts []ZKOption) (*ZKServer, error) {
 	}
 	z := &ZKServer{Kind: cfg.kind, cfg: cfg, dir: dir}
 	if cfg.kind == Apache {
-		z.Set = cmp.Or(cfg.jars, defaultZKJars)
+		z.Set = cmp.Or(cfg.jars, ZKJars())
 	}
 	var err error
 	z.port, z.reserved, err = reservePort()
