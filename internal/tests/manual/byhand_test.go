@@ -20,8 +20,10 @@ const (
 // zkCliStep matches a prompt's number, the command, and the line of output if there is one.
 var zkCliStep = regexp.MustCompile(`(?m)^(\d)> (.*)\n([^\d\n].*\n)?`)
 
+// CI repeats this with TEST_ZOOKEEPER=apache.
 func TestApacheZkCliPlaysBrokers(t *testing.T) {
-	zk := testenv.ZooKeeper(t, testenv.On(testenv.Apache))
+	testenv.Require(t, testenv.Java)
+	zk := testenv.ZooKeeper(t)
 	testenv.DependOnProgram()
 	ownPorts := strings.NewReplacer("127.0.0.1:2181", zk.Addr(), "9097", fmt.Sprint(testenv.FreePort(t)),
 		"29091", fmt.Sprint(testenv.FreePort(t)), "29092", fmt.Sprint(testenv.FreePort(t)), "29093", fmt.Sprint(testenv.FreePort(t)))
@@ -42,7 +44,7 @@ func TestApacheZkCliPlaysBrokers(t *testing.T) {
 		for _, step := range zkCliStep.FindAllStringSubmatch(block[2], -1) {
 			prompt, command, want := step[1], step[2], step[3]
 			if sessions[prompt] == nil {
-				sessions[prompt] = startZkCli(t, zk, strings.Fields(arguments[1]))
+				sessions[prompt] = startZkCli(t, strings.Fields(arguments[1]))
 			}
 			sessions[prompt].enter(t, command, want)
 		}
@@ -60,9 +62,9 @@ type zkCli struct {
 	input io.Writer
 }
 
-func startZkCli(t *testing.T, zk *testenv.ZKServer, arguments []string) *zkCli {
+func startZkCli(t *testing.T, arguments []string) *zkCli {
 	java := []string{"-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-		"-cp", filepath.Join(testenv.JarsDir(), zk.Set, "*"), "org.apache.zookeeper.ZooKeeperMain"}
+		"-cp", filepath.Join(testenv.JarsDir(), testenv.ZKJars(), "*"), "org.apache.zookeeper.ZooKeeperMain"}
 	cmd := testenv.Command(context.Background(), "java", append(java, arguments...)...)
 	input, err := cmd.StdinPipe()
 	if err != nil {
