@@ -38,10 +38,10 @@ func gets(paths []string, watch bool) []zkpaths.Read {
 	return rs
 }
 
-// TestBulkRead reads and watches thousands of nodes on four releases of ZooKeeper,
+// TestBulkRead reads and watches thousands of nodes on five releases of ZooKeeper,
 // and counts the packets.
 func TestBulkRead(t *testing.T) {
-	for _, tc := range []struct{ name, set string }{{"debian", "debian"}, {"zk-3.9.5", "zk-3.9.5"}, {"3.9.1", "3.9.1"}, {"2.8.2", "2.4.1"}} {
+	for _, tc := range []struct{ name, set string }{{"debian", "debian"}, {"zk-3.9.5", "zk-3.9.5"}, {"zk-3.10.0", "zk-3.10.0"}, {"3.9.1", "3.9.1"}, {"2.8.2", "2.4.1"}} {
 		t.Run(tc.name, func(t *testing.T) {
 			z := testenv.ZooKeeper(t, testenv.WithJars(tc.set))
 			old := strings.HasPrefix(z.Version, "3.5.") // does not know multiRead

@@ -30,6 +30,7 @@ var record = flag.Bool("record", false, "keep the files that Apache ZooKeeper wr
 // The sets of jars, the snapshot compression that the second run of each uses,
 // and where -record puts the files.
 var apaches = []struct{ set, compression, keep string }{
+	{"zk-3.10.0", "gz", "apache-3.10.0"},
 	{"zk-3.9.5", "gz", "apache-3.9.5"},
 	{"debian", "snappy", "apache-3.8.0"},
 	{"3.9.1", "", "apache-3.8.4"},
@@ -79,7 +80,7 @@ func TestApache(t *testing.T) {
 // TestApacheAfterServer lets our server write, Apache ZooKeeper serve it and
 // write on, and our server serve that.
 func TestApacheAfterServer(t *testing.T) {
-	for _, a := range apaches[:2] { // 3.9.5 and 3.8.0
+	for _, a := range apaches[:3] { // 3.10.0, 3.9.5 and 3.8.0
 		t.Run(a.keep, func(t *testing.T) {
 			dir := t.TempDir()
 			data := filepath.Join(dir, "data")
