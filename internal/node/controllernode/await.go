@@ -22,7 +22,7 @@ func (c *Controller) Await(ctx context.Context, enough func(controller.Gauges) b
 	return c.Node.Await(ctx, func(g controller.Gauges) bool {
 		noOtherController := g.Active || g.Controller < 0
 		starting := noOtherController && !g.Ready
-		planWaits := planned && (starting || g.AwaitsWitness)
+		planWaits := planned && (starting || g.AwaitsWitness || g.HoldsEvents)
 		if planWaits || g.EndingMoves {
 			g.Reassigning = max(g.Reassigning, 1)
 		}
