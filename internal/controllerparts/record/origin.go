@@ -5,7 +5,7 @@ import "github.com/zkcontroller/zkcontroller/internal/rules/transition"
 // Origin says why a state machine took a step.
 type Origin struct {
 	Event string
-	Watch string // the znode whose watch queued the event, or ""
+	Znode string // whose watch queued the event, or ""
 }
 
 // TransitionSink gets every transition, whereas a TransitionObserver gets only counts for most of a large event.
@@ -27,7 +27,7 @@ func (l *StateChangeLogger) origin() Origin {
 	}
 	o := Origin{Event: l.rec.now.Event}
 	if why := l.rec.now.Cause; why != nil {
-		o.Watch = why.Path
+		o.Znode = why.Path
 	}
 	return o
 }

@@ -173,7 +173,9 @@ func (c *Cluster) AwaitReassignment(ctx context.Context, tp kafka.TopicPartition
 	c.endHolds(func(h *hold) bool { return h.tp == tp })
 	ended := func() (bool, error) {
 		var running bool
-		target, running, err = c.reassignmentOf(tp)
+		if !c.o.external.Answers(func() { target, running, err = c.reassignmentOf(tp) }) {
+			return false, nil
+		}
 		return !running, err
 	}
 	if ok, _ := ended(); !ok {
