@@ -10,48 +10,41 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
-// Logs says how much one broker has of some partitions. Each map lacks those that it did not tell.
+// Logs says how much one broker has of some partitions.
 type Logs struct {
-	Ends  map[kafka.TopicPartition]int64 // log end offsets
-	Sizes map[kafka.TopicPartition]int64 // in bytes
-
-	allDirs bool // Sizes covers every log directory
+	Ends  map[kafka.TopicPartition]int64 // log end offsets, as far as it has told them
+	Disks *diskcheck.Disks               // nil if it has not told
 }
 
 // Lacks reports whether the broker is known to have no log of tp, as after the loss of its disks.
 func (l Logs) Lacks(tp kafka.TopicPartition) bool {
 	_, hasEnd := l.Ends[tp]
-	_, hasSize := l.Sizes[tp]
-	return l.allDirs && !hasEnd && !hasSize
+	return !hasEnd && l.Disks.HasLost(tp)
+}
+
+// Size returns the bytes in the folder of tp, or 0 if they are not known.
+func (l Logs) Size(tp kafka.TopicPartition) int64 {
+	size, _ := l.Disks.Size(tp)
+	return size
 }
 
 // AskLogs asks a broker how much it has of each of tps, whether or not it leads them.
 func AskLogs(ctx context.Context, broker kmsg.Requestor, tps []kafka.TopicPartition) Logs {
 	req := lastOffsets(tps)
 	req.ReplicaID = -2 // Kafka's id for debugging: followers answer it too, and with the log's end
-	logs := Logs{Sizes: map[kafka.TopicPartition]int64{}}
+	var logs Logs
 	logs.Ends, _ = listOffsets(ctx, broker, req) // the sizes stand in
 	dirs := kmsg.NewPtrDescribeLogDirsRequest()
 	for topic, partitions := range byTopic(tps) {
 		dirs.Topics = append(dirs.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: partitions})
 	}
 	resp, err := dirs.RequestWith(ctx, broker)
-	if err != nil {
-		return logs
-	}
-	logs.allDirs = len(resp.Dirs) > 0 // a user without the right gets none
-	for _, d := range resp.Dirs {
-		logs.allDirs = logs.allDirs && d.ErrorCode == 0
-		for _, t := range d.Topics {
-			for _, p := range t.Partitions {
-				if !p.IsFuture {
-					logs.Sizes[kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Size
-				}
-			}
-		}
+	if err == nil && len(resp.Dirs) > 0 { // a user without the right gets none
+		logs.Disks = diskcheck.DisksOf(resp.Dirs)
 	}
 	return logs
 }
@@ -136,18 +129,22 @@ type Lengths struct {
 
 // CompareLogs returns the lengths of the replicas of tp on the given brokers.
 func CompareLogs(tp kafka.TopicPartition, brokers []kafka.BrokerID, logs func(kafka.BrokerID) Logs) Lengths {
-	values := func(of func(Logs) map[kafka.TopicPartition]int64) []int64 {
+	values := func(of func(Logs) (int64, bool)) []int64 {
 		return slicesx.Map(brokers, func(id kafka.BrokerID) int64 {
-			if n, ok := of(logs(id))[tp]; ok {
+			if n, ok := of(logs(id)); ok {
 				return n
 			}
 			return -1
 		})
 	}
-	if ends := values(func(l Logs) map[kafka.TopicPartition]int64 { return l.Ends }); len(ends) > 0 && !slices.Contains(ends, -1) {
+	ends := values(func(l Logs) (int64, bool) {
+		end, ok := l.Ends[tp]
+		return end, ok
+	})
+	if len(ends) > 0 && !slices.Contains(ends, -1) {
 		return Lengths{brokers, true, ends}
 	}
-	return Lengths{brokers, false, values(func(l Logs) map[kafka.TopicPartition]int64 { return l.Sizes })}
+	return Lengths{brokers, false, values(func(l Logs) (int64, bool) { return l.Disks.Size(tp) })}
 }
 
 // Lengths is CompareLogs with the answers to LeaderlessLogs. c may be nil.

@@ -1,5 +1,5 @@
-// Package diskcheck has the questions that the guard against lost disks asks brokers, their answers, and the words in
-// which the controller and doctor explain why a partition waits.
+// Package diskcheck has the questions that the guard against lost disks asks brokers, what their answers mean, and
+// the words in which the controller and doctor explain why a partition waits.
 package diskcheck
 
 import "github.com/zkcontroller/zkcontroller/kafka"

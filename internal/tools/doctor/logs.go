@@ -6,6 +6,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -34,9 +35,15 @@ type folder struct {
 type exposed struct {
 	partitions []partition
 	onBroker   map[kafka.BrokerID][]partition
-	folders    map[kafka.TopicPartition][]folder // has a key for each of the partitions
-	pending    []partition                       // those that a controller may change without any other action
-	differing  map[kafka.TopicPartition]bool     // a broker describes them differently than the znodes
+	folders    map[kafka.TopicPartition][]folder   // has a key for each of the partitions
+	disks      map[kafka.BrokerID]*diskcheck.Disks // what they show of the partitions
+	pending    []partition                         // those that a controller may change without any other action
+	differing  map[kafka.TopicPartition]bool       // a broker describes them differently than the znodes
+}
+
+func (e *exposed) has(tp kafka.TopicPartition) bool {
+	_, ok := e.folders[tp]
+	return ok
 }
 
 func (c *check) exposure() *exposed {
@@ -75,7 +82,9 @@ func (c *check) exposure() *exposed {
 			}
 		}
 	}
+	e.disks = map[kafka.BrokerID]*diskcheck.Disks{}
 	for _, b := range c.asked() {
+		e.disks[b.ID] = b.Disks(e.has)
 		for _, r := range b.Replicas() {
 			if others, ok := e.folders[r.TopicPartition]; ok {
 				e.folders[r.TopicPartition] = append(others, folder{b.ID, r.Size})
@@ -122,20 +131,20 @@ func (f *facts) returnedUnnoticed(p partition) bool {
 // logOf returns what a broker has said about its replica of an exposed partition.
 func (c *check) logOf(p partition, id kafka.BrokerID) content {
 	b := c.answers.Broker(id)
-	folders, listed := c.exposure().folders[p.id()]
-	if b == nil || c.absent(id) || !listed {
+	if b == nil || c.absent(id) || !c.exposure().has(p.id()) {
 		return unknownLog
 	}
+	disks := c.exposure().disks[id]
 	end, toldEnd := b.Leaderless.Ends[p.id()]
-	i := slices.IndexFunc(folders, func(f folder) bool { return f.broker == id })
+	size, listed := disks.Size(p.id())
 	switch {
-	case end > 0, i >= 0 && folders[i].size > 0: // retention may have emptied a log that is up to date
+	case end > 0, size > 0: // retention may have emptied a log that is up to date
 		return someRecords
-	case toldEnd, i >= 0:
+	case toldEnd, listed:
 		return emptyLog
 	case b.Leaders.Value[p.id()] == kafka.KafkaStorageError: // a stuck controller has not marked the replica as offline
 		return unknownLog
-	case !b.LogDirs.Known, b.FailedLogDirs() != nil, c.failed(p, id) && !c.answers.GuardsLostDisks.Value:
+	case !disks.HasLost(p.id()), c.failed(p, id) && !c.answers.GuardsLostDisks.Value:
 		return unknownLog
 	}
 	return noFolder
@@ -225,16 +234,11 @@ func (c *check) restoredWithoutReplicas(k course) string {
 			return name
 		}
 		for _, b := range c.asked() {
-			folders := map[int32]bool{}
-			for _, r := range b.Replicas() {
-				if r.Topic == name {
-					folders[r.Partition] = true
-				}
-			}
+			disks := b.Disks(func(tp kafka.TopicPartition) bool { return tp.Topic == name })
 			lacks := func(p zkpaths.PartitionAssignment) bool {
-				return slices.Contains(p.Replicas, b.ID) && !folders[p.Partition]
+				return slices.Contains(p.Replicas, b.ID) && disks.LacksFolder(kafka.TopicPartition{Topic: name, Partition: p.Partition})
 			}
-			if b.LogDirs.Known && slices.ContainsFunc(topic.Partitions, lacks) {
+			if slices.ContainsFunc(topic.Partitions, lacks) {
 				return name
 			}
 		}

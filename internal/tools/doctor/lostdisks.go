@@ -103,7 +103,7 @@ func (f *facts) diskWait(p partition, empty kafka.BrokerID) diskcheck.DiskWait {
 		return w
 	}
 	for _, id := range kafka.Without(p.Replicas, ids{empty}) {
-		if b := f.answers.Broker(id); b != nil && b.Leaderless.Sizes[p.id()] > 0 {
+		if b := f.answers.Broker(id); b != nil && b.Leaderless.Size(p.id()) > 0 {
 			w.Have = append(w.Have, id)
 		} else if !f.withheld(p, id) {
 			w.MayHave = append(w.MayHave, id)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
-	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/inforce"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/messages/events"
@@ -36,11 +35,7 @@ func (d *disks) DiskAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (dis
 	if slices.Contains(d.wiped, id) {
 		return diskcheck.DiskAnswer{Broker: id, Lacking: about}, true
 	}
-	lacks := func(tp kafka.TopicPartition) bool { return d.folders.missing(id, tp) }
-	if d.asked[id] == diskcheck.WhichLackRecords {
-		lacks = func(tp kafka.TopicPartition) bool { return !d.folders.mayHaveRecords(id, tp) }
-	}
-	return diskcheck.DiskAnswer{Broker: id, Lacking: slicesx.Filter(about, lacks), FailedDirs: d.folders.failedDirs(id)}, true
+	return d.folders.on(id).Answer(id, d.asked[id], about), true
 }
 
 // mayGuard reports whether the live controller has the guard, or is dedicated and has not said.
@@ -106,7 +101,7 @@ func (r *rehearsal) judgeGuarded(p *partition, wiped, up []kafka.BrokerID) {
 	case !r.running(leader):
 		r.fail("would-wait-for-records", p.String(), "the guard against lost disks would keep it offline, so that the other replicas keep their records",
 			"before the wipe, make another replica the leader: start its broker if it is down, and use elect unclean if it is not in the ISR")
-	case slices.Contains(wiped, leader), r.folders.missing(leader, p.TopicPartition):
+	case slices.Contains(wiped, leader), r.folders.on(leader).LacksFolder(p.TopicPartition):
 		r.erased(p, wiped, up)
 	}
 }
@@ -124,7 +119,7 @@ func (r *rehearsal) checkEndOfGuard() {
 			r.checkUncleanSuccessor(tp, p)
 		}
 		for _, id := range p.State.Payload.ISR {
-			if !r.folders.missing(id, tp) {
+			if !r.folders.on(id).LacksFolder(tp) {
 				continue
 			}
 			if holders := r.folders.holders(kafka.Without(p.Replicas, []kafka.BrokerID{id}), tp); len(holders) > 0 {

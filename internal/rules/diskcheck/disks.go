@@ -1,0 +1,102 @@
+package diskcheck
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/kafka"
+)
+
+// Disks is what a broker's answer to DescribeLogDirs says about its replicas. The guard, doctor, the rehearsal and
+// "elect unclean" all judge by it. Nil stands for a broker that has not told, which may have any replica, with records.
+type Disks struct {
+	failedDirs []string
+	replicas   map[kafka.TopicPartition]replica
+}
+
+type replica struct {
+	hasFolder  bool
+	size       int64 // of that folder
+	hasRecords bool  // also in a future log
+}
+
+// NewDisks returns the disks of a broker that lists no replica yet.
+func NewDisks(failedDirs []string) *Disks {
+	return &Disks{failedDirs: slices.Sorted(slices.Values(failedDirs)), replicas: map[kafka.TopicPartition]replica{}}
+}
+
+// DisksOf returns the disks that a response describes.
+func DisksOf(dirs []kmsg.DescribeLogDirsResponseDir) *Disks {
+	var failed []string
+	for _, dir := range dirs {
+		if dir.ErrorCode != 0 {
+			failed = append(failed, dir.Dir)
+		}
+	}
+	d := NewDisks(failed)
+	for _, dir := range dirs {
+		for _, t := range dir.Topics {
+			for _, p := range t.Partitions {
+				d.Add(kafka.TopicPartition{Topic: t.Topic, Partition: p.Partition}, p.Size, p.IsFuture)
+			}
+		}
+	}
+	return d
+}
+
+// Add notes a log. A future log, which a move between log directories is filling, is no folder to lead from, but its
+// records count.
+func (d *Disks) Add(tp kafka.TopicPartition, size int64, future bool) {
+	r := d.replicas[tp]
+	r.hasRecords = r.hasRecords || size != 0
+	if !future {
+		r.hasFolder, r.size = true, size
+	}
+	d.replicas[tp] = r
+}
+
+// FailedDirs returns the log directories that are offline, sorted. Each may hold any replica that is not listed.
+func (d *Disks) FailedDirs() []string {
+	if d == nil {
+		return nil
+	}
+	return d.failedDirs
+}
+
+// Size returns the bytes in a replica's folder, and whether the broker lists one.
+func (d *Disks) Size(tp kafka.TopicPartition) (size int64, listed bool) {
+	if d == nil {
+		return 0, false
+	}
+	return d.replicas[tp].size, d.replicas[tp].hasFolder
+}
+
+// LacksFolder reports whether the broker has no folder from which it could lead tp now.
+func (d *Disks) LacksFolder(tp kafka.TopicPartition) bool {
+	return d != nil && !d.replicas[tp].hasFolder
+}
+
+// HasLost reports whether the broker lacks the folder, and no failed log directory can hold it.
+func (d *Disks) HasLost(tp kafka.TopicPartition) bool {
+	return d.LacksFolder(tp) && len(d.failedDirs) == 0
+}
+
+// MayHaveRecords is false only if the broker certainly has no records of tp.
+func (d *Disks) MayHaveRecords(tp kafka.TopicPartition) bool {
+	if d == nil {
+		return true
+	}
+	mayBeHidden := d.LacksFolder(tp) && len(d.failedDirs) > 0
+	return d.replicas[tp].hasRecords || mayBeHidden
+}
+
+// Answer returns the answer of broker id to the guard's question about some partitions.
+func (d *Disks) Answer(id kafka.BrokerID, q DiskQuestion, about []kafka.TopicPartition) DiskAnswer {
+	lacks := d.LacksFolder
+	if q == WhichLackRecords {
+		lacks = func(tp kafka.TopicPartition) bool { return !d.MayHaveRecords(tp) }
+	}
+	return DiskAnswer{Broker: id, Lacking: slicesx.Filter(about, lacks), FailedDirs: d.FailedDirs()}
+}
