@@ -123,6 +123,10 @@ type LeaderAndISR struct {
 	ZKVersion   int32 // the partition epoch: version of the state znode
 }
 
+// Emptied reports whether the state has neither a leader nor a member of the ISR, as after the guard against lost disks has
+// removed the last one. Any replica may then have the latest records, and Kafka elects none cleanly.
+func (l LeaderAndISR) Emptied() bool { return l.Leader == NoLeader && len(l.ISR) == 0 }
+
 // Leadership is a LeaderAndISR with the epoch of the controller that decided it.
 type Leadership struct {
 	LeaderAndISR

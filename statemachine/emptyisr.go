@@ -13,6 +13,12 @@ import (
 // The disk may only be unmounted, so the controller that has emptied an ISR still counts its last member as in sync.
 // That must not outlast the term: a controller without the guard lets the broker create an empty folder.
 
+// Emptied reports whether the partition has a state, and that has neither a leader nor a member of the ISR.
+func (p *Partition) Emptied() bool { return p.HasLeadership && p.Leadership.Emptied() }
+
+// LastMemberUnknown reports whether an earlier controller has emptied the ISR.
+func (p *Partition) LastMemberUnknown() bool { return p.Emptied() && len(p.lastISR) == 0 }
+
 // InSync returns the replicas that may be elected cleanly, given an ISR of the partition.
 func (p *Partition) InSync(isr []kafka.BrokerID) []kafka.BrokerID {
 	if len(isr) == 0 {

@@ -63,11 +63,7 @@ func (q *Inquiry) Review() Review {
 // mayBeInSync reports whether r is in the ISR, or may have been its last member. If an earlier controller has emptied the
 // ISR, that is true of all replicas.
 func mayBeInSync(r statemachine.Replica) bool {
-	return slices.Contains(r.InSync(r.ISR), r.Broker) || lastMemberUnknown(r.Partition)
-}
-
-func lastMemberUnknown(p *statemachine.Partition) bool {
-	return p.Leader == kafka.NoLeader && len(p.InSync(p.ISR)) == 0
+	return slices.Contains(r.InSync(r.ISR), r.Broker) || r.LastMemberUnknown()
 }
 
 // others returns the other replicas of r's partition.
@@ -162,7 +158,7 @@ func (q *Inquiry) Release(review Review, configs []zkpaths.Node) (released, star
 		if !mayBeInSync(r) {
 			continue // another replica has just been chosen
 		}
-		if lastMemberUnknown(r.Partition) {
+		if r.LastMemberUnknown() {
 			r.SetLastMember(r.Broker) // no replica has records, so any may lead
 		}
 		startEmpty = append(startEmpty, r)

@@ -80,7 +80,7 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 			continue
 		}
 		key := "missing " + r.TopicPartition.Topic + " " + w.Key()
-		if w.emptyISR {
+		if w.emptied {
 			key += " without ISR" // its remedy differs
 		}
 		if partitions[key] == nil {
@@ -102,7 +102,7 @@ func (q *Inquiry) ReportWaits(answersExpected bool) {
 // wait is a DiskWait with what only the log's remedy depends on.
 type wait struct {
 	diskcheck.DiskWait
-	emptyISR bool
+	emptied bool
 }
 
 func (q *Inquiry) reportWait(key string, w wait, tps []kafka.TopicPartition) {
@@ -127,14 +127,14 @@ func (q *Inquiry) reportWait(key string, w wait, tps []kafka.TopicPartition) {
 // return, it adds the way out that needs no folder, and so also works for brokers in memory.
 func (w wait) aboutTheController() (text string) {
 	onlyReplica := len(w.InSync)+len(w.Have)+len(w.MayHave) == 0
-	if !w.emptyISR && !onlyReplica {
+	if !w.emptied && !onlyReplica {
 		text = "; meanwhile keep this controller running"
 	}
 	if len(w.FailedDirs) > 0 || len(w.Have) > 0 {
 		return text
 	}
 	text += ". If no record is worth keeping, as with brokers in memory, restart this controller with --guard-lost-disks=false"
-	if w.emptyISR || len(w.InSync) > 0 {
+	if w.emptied || len(w.InSync) > 0 {
 		text += ", then run zkcontroller elect unclean --first --bootstrap-server HOST:PORT for these partitions"
 	}
 	return text
@@ -142,7 +142,7 @@ func (w wait) aboutTheController() (text string) {
 
 // diskWait returns what r's partition waits for. It returns false if it has a leader, or an answer is still to be expected.
 func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (wait, bool) {
-	w := wait{DiskWait: diskcheck.DiskWait{Empty: r.Broker}, emptyISR: len(r.ISR) == 0}
+	w := wait{DiskWait: diskcheck.DiskWait{Empty: r.Broker}, emptied: r.Emptied()}
 	if !r.HasLeadership || !q.waitsBecauseOf(r) {
 		return w, false
 	}
@@ -150,7 +150,7 @@ func (q *Inquiry) diskWait(r statemachine.Replica, answersExpected bool) (wait, 
 		w.InSync = slicesx.Filter(r.ISR, func(id kafka.BrokerID) bool { return !q.state.Registered(id) })
 		return w, len(w.InSync) > 0
 	}
-	w.FailedDirs, w.Emptied = q.failedDirs[r.Broker], lastMemberUnknown(r.Partition)
+	w.FailedDirs, w.LastMemberUnknown = q.failedDirs[r.Broker], r.LastMemberUnknown()
 	for _, o := range others(r) {
 		switch said := q.content[o]; {
 		case said == beingAsked && answersExpected:

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/statemachine"
 )
 
@@ -32,7 +33,7 @@ func (c *Change) ElectionText(verb string) (text string) {
 	switch name := c.Cause; {
 	case c.EndsEmptyISR():
 		return chosen + "the ISR was empty, and either its last member has its folder again, or no replica has records"
-	case c.Unclean && c.From != nil && len(c.From.ISR) == 0:
+	case c.Unclean && c.From.emptied():
 		text = chosen + "it is out of sync, so records may be lost, but the ISR was empty"
 	case c.Unclean:
 		text = chosen + "it is out of sync, so records may be lost, but no member of " + isr + " could lead"
@@ -65,7 +66,11 @@ const LeftOutRule = "the leader proposed a follower that was unregistered or shu
 // EmptiesISR reports whether the last member left the ISR of a partition that had no leader, which only the guard against
 // lost disks causes. Kafka before 1.1 could empty an ISR too, but in the write that took the leader away.
 func (c *Change) EmptiesISR() bool {
-	return c.From != nil && c.From.Leader < 0 && len(c.From.ISR) > 0 && len(c.To.ISR) == 0
+	return c.From != nil && c.From.Leader < 0 && !c.From.emptied() && c.To.emptied()
+}
+
+func (s *State) emptied() bool {
+	return s != nil && kafka.LeaderAndISR{Leader: s.Leader, ISR: s.ISR}.Emptied()
 }
 
 // EmptyISRRule is why a change that EmptiesISR was made.
@@ -73,5 +78,5 @@ const EmptyISRRule = "the last in-sync replica had no folder, so the controller 
 
 // EndsEmptyISR reports whether the guard elected a leader cleanly although the ISR was empty.
 func (c *Change) EndsEmptyISR() bool {
-	return c.From != nil && len(c.From.ISR) == 0 && c.To.Leader >= 0 && !c.Unclean
+	return c.From.emptied() && c.To.Leader >= 0 && !c.Unclean
 }

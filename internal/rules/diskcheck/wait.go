@@ -19,13 +19,14 @@ type DiskWait struct {
 
 	Have, MayHave []kafka.BrokerID // the other replicas that have records, and those that cannot say
 	FailedDirs    []string         // the failed log directories of Empty, which may hold the folder
-	Emptied       bool             // the ISR is empty, and its last member is unknown, so only an unclean election may help
+	// LastMemberUnknown means that an earlier controller has emptied the ISR, so only an unclean election may help.
+	LastMemberUnknown bool
 }
 
 // Key is equal for equal waits.
 func (w DiskWait) Key() string {
 	key := humanize.Number(w.Empty) + humanize.BrokerList(w.InSync) + humanize.BrokerList(w.Have) + humanize.BrokerList(w.MayHave)
-	if w.Emptied {
+	if w.LastMemberUnknown {
 		key += " emptied"
 	}
 	return key
@@ -46,9 +47,9 @@ func (w DiskWait) Reason() string {
 	}
 	var reason string
 	switch {
-	case w.Emptied && len(w.FailedDirs) > 0:
+	case w.LastMemberUnknown && len(w.FailedDirs) > 0:
 		reason = fmt.Sprintf("its ISR is empty, broker %d does not list it, and %s", w.Empty, Failed(w.FailedDirs))
-	case w.Emptied:
+	case w.LastMemberUnknown:
 		reason = fmt.Sprintf("its ISR is empty, broker %d has no folder for it", w.Empty)
 	case len(w.FailedDirs) > 0:
 		reason = fmt.Sprintf("broker %d was the last in sync, and %s", w.Empty, Failed(w.FailedDirs))
@@ -74,7 +75,7 @@ func (w DiskWait) Remedy(tps []kafka.TopicPartition) string {
 		ways = []string{w.restoreDisk(first), w.withoutDisk(first)}
 	}
 	// With an empty ISR, an unclean election is needed anyway. A failed directory must be removed first.
-	if !w.Emptied && len(w.FailedDirs) == 0 {
+	if !w.LastMemberUnknown && len(w.FailedDirs) == 0 {
 		ways = append(ways, "to start empty instead, which erases the other replicas, "+w.StartEmpty(first))
 	}
 	if len(tps) > 1 {
@@ -89,7 +90,7 @@ func (w DiskWait) restoreDisk(tps []kafka.TopicPartition) string {
 	if len(w.FailedDirs) > 0 {
 		steps = fmt.Sprintf("repair %s and restart broker %d", humanize.List(w.FailedDirs), w.Empty)
 	}
-	if w.Emptied {
+	if w.LastMemberUnknown {
 		return steps + ", then " + electUnclean(tps)
 	}
 	return steps + ", which loses nothing"
@@ -115,7 +116,7 @@ func (w DiskWait) StartEmpty(tps []kafka.TopicPartition) string {
 	}
 	names := slicesx.Map(tps, kafka.TopicPartition.String)
 	steps := fmt.Sprintf("create the empty %s %s in a log directory of broker %d and restart it", folders, strings.Join(names, ", "), w.Empty)
-	if len(w.InSync) > 0 || w.Emptied {
+	if len(w.InSync) > 0 || w.LastMemberUnknown {
 		steps += ", then " + electUnclean(tps, "--first")
 	}
 	return steps

@@ -105,8 +105,8 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	if !p.HasLeadership {
 		return nil
 	}
-	if len(p.ISR) == 0 {
-		return checkEmptyISR(p, next)
+	if p.Emptied() {
+		return checkEmptied(p, next)
 	}
 	kept := keptAtOnce(next, p.ISR)
 	live := func(id kafka.BrokerID) bool { return c.Online(p, id) }
@@ -129,9 +129,9 @@ func keptAtOnce(next kafka.ReplicaAssignment, isr []kafka.BrokerID) []kafka.Brok
 	return next.Replicas
 }
 
-// checkEmptyISR refuses an assignment that would delete a replica at once, since any of them may have the last copy.
+// checkEmptied refuses an assignment that would delete a replica at once, since any of them may have the last copy.
 // No move ends while the ISR is empty.
-func checkEmptyISR(p *statemachine.Partition, next kafka.ReplicaAssignment) error {
+func checkEmptied(p *statemachine.Partition, next kafka.ReplicaAssignment) error {
 	dropped := kafka.Without(p.Assignment.Replicas, next.Replicas)
 	if len(dropped) == 0 {
 		return nil

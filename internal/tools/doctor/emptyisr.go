@@ -18,12 +18,7 @@ import (
 // "elect unclean" take the longest log. Kafka's own unclean election would take the first replica, even an empty one.
 // The instance of "run" that has emptied the ISR elects the member by itself if its folder returns.
 
-// emptiedISR reports whether a state has neither a leader nor a member of the ISR. The zero value has a leader.
-func emptiedISR(state kafka.Leadership) bool {
-	return state.Leader == kafka.NoLeader && len(state.ISR) == 0
-}
-
-func (p partition) emptied() bool { return p.hasState() && emptiedISR(p.State.Payload) }
+func (p partition) emptied() bool { return p.hasState() && p.State.Payload.Emptied() }
 
 // lastInSync returns the replicas that may have been in sync last.
 func (p partition) lastInSync() ids {

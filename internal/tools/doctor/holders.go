@@ -18,7 +18,7 @@ import (
 
 // allDown reports whether a state has no live member of the ISR. It is false for the zero value, which stands for no state.
 func (f *facts) allDown(state kafka.Leadership) bool {
-	exists := len(state.ISR) > 0 || emptiedISR(state)
+	exists := len(state.ISR) > 0 || state.Emptied()
 	return exists && f.hasBrokers && !slices.ContainsFunc(state.ISR, f.eligible.Registered)
 }
 

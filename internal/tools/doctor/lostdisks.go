@@ -97,8 +97,8 @@ func (c *check) addMissing(id kafka.BrokerID, ps []partition) {
 }
 
 func (f *facts) diskWait(p partition, empty kafka.BrokerID) diskcheck.DiskWait {
-	w := diskcheck.DiskWait{Empty: empty, Emptied: p.emptied()}
-	if !p.inSync(empty) && !w.Emptied {
+	w := diskcheck.DiskWait{Empty: empty, LastMemberUnknown: p.emptied()}
+	if !p.inSync(empty) && !w.LastMemberUnknown {
 		w.InSync = kafka.Without(p.isr(), f.withheldMembers(p))
 		return w
 	}

@@ -61,7 +61,7 @@ func Check(d *Disks, b *Backup) (*Comparison, error) {
 				loss.Why = "the backup has an earlier topic of this name, with another id"
 			default:
 				loss.worstLeader(p, replicas, b.allowsUnclean(old))
-				if p.State.Status == zkmeta.Present && len(p.State.Payload.ISR) == 0 && !b.allowsUnclean(old) {
+				if p.State.Status == zkmeta.Present && p.State.Payload.Emptied() && !b.allowsUnclean(old) {
 					leaderless = append(leaderless, tp)
 				}
 				if slices.ContainsFunc(replicas, func(r replica) bool { return r.maxEpoch() > p.State.Payload.LeaderEpoch }) {

@@ -109,7 +109,7 @@ func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.Reassi
 		if losesLeader[i] && answer.Error == kafka.InvalidReplicaAssignment {
 			r.report.Predicted[tp.String()] = answer.Error.String()
 			remedy, deleted := "wait until a replica that stays is in sync", "the last in-sync replica"
-			if hasEmptyISR(r.state().Partition(tp)) {
+			if r.state().Partition(tp).Emptied() {
 				remedy, deleted = electFirst, "a replica that may have the last records"
 			}
 			r.fail("would-lose-leader", tp.String(), "the controller refuses: "+answer.Message, remedy)
@@ -118,7 +118,7 @@ func (r *rehearsal) move(rows []events.ReassignmentRow) (started []events.Reassi
 			started = append(started, rows[i])
 			if p := r.state().Partition(tp); p != nil && r.state().Moving(tp) {
 				remedy := "bring those brokers back in sync first; a reassignment needs a leader and all its target replicas"
-				if hasEmptyISR(p) {
+				if p.Emptied() {
 					remedy = electFirst
 				}
 				r.fail("never-completes", tp.String(), "the reassignment would not end: "+r.stuckMove(p).Why, remedy)

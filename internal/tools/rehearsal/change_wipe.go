@@ -42,8 +42,8 @@ func (c Wipe) rehearse(r *rehearsal) {
 	}
 	for p, had := range hadLeader {
 		switch {
-		case p.before.hasState && len(p.before.ISR) == 0:
-			r.judgeEmptyISR(p, ids)
+		case p.before.hasState && p.before.Emptied():
+			r.judgeEmptied(p, ids)
 		case r.disks != nil && !had:
 			r.judgeGuarded(p, ids, up)
 		case r.disks != nil:
@@ -62,8 +62,8 @@ func (r *rehearsal) couldLeadAtOnce(p *partition, ids []kafka.BrokerID) bool {
 		slices.ContainsFunc(read.State.Payload.ISR, func(id kafka.BrokerID) bool { return slices.Contains(ids, id) && r.cluster.Broker(id) == nil })
 }
 
-// judgeEmptyISR fails if a wiped broker may have records of p. With an empty ISR, any replica may have the longest log.
-func (r *rehearsal) judgeEmptyISR(p *partition, wiped []kafka.BrokerID) {
+// judgeEmptied fails if a wiped broker may have records of p. With an empty ISR, any replica may have the longest log.
+func (r *rehearsal) judgeEmptied(p *partition, wiped []kafka.BrokerID) {
 	const remedy = "before the wipe, start the brokers that have records, run elect unclean, and let the other replicas catch up"
 	holders := r.folders.holders(p.before.Replicas, p.TopicPartition)
 	kept := kafka.Without(holders, wiped)

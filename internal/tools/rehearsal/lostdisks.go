@@ -114,7 +114,7 @@ func (r *rehearsal) checkEndOfGuard() {
 	}
 	var emptied []kafka.TopicPartition
 	for tp, p := range leaderlessPartitions(r.cluster) {
-		if len(p.State.Payload.ISR) == 0 {
+		if p.State.Payload.Emptied() {
 			emptied = append(emptied, tp)
 			r.checkUncleanSuccessor(tp, p)
 		}

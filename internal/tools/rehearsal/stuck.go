@@ -64,15 +64,13 @@ func (r *rehearsal) stuckMove(p *statemachine.Partition) Stuck {
 	if r.running(p.Leader) {
 		return r.waitFor(p.TopicPartition, kafka.Without(p.Assignment.Target(), p.ISR))
 	}
-	if hasEmptyISR(p) {
+	if p.Emptied() {
 		return Stuck{About: name, WaitsFor: notNil(nil), Why: "there is no leader to copy from: the ISR is empty"}
 	}
 	s := r.waitFor(p.TopicPartition, p.ISR)
 	s.Why = "there is no leader to copy from: " + s.Why
 	return s
 }
-
-func hasEmptyISR(p *statemachine.Partition) bool { return p.HasLeadership && len(p.ISR) == 0 }
 
 func (r *rehearsal) stuckDeletion(name string) Stuck {
 	var down []kafka.BrokerID

@@ -12,12 +12,12 @@ import (
 // emptiedByGuard reports whether the only member of an ISR has left it although its broker runs. Kafka before 1.1 could
 // empty an ISR too, but only when that broker died.
 func (c *Cluster) emptiedByGuard(before, after kafka.Leadership) bool {
-	return len(before.ISR) == 1 && len(after.ISR) == 0 && after.Leader < 0 && c.brokers[before.ISR[0]].registered
+	return len(before.ISR) == 1 && after.Emptied() && c.brokers[before.ISR[0]].registered
 }
 
 // restoresLastMember reports whether a write gives the partition back to the member that the guard has taken out of its ISR.
 func (c *Cluster) restoresLastMember(p *partition, after kafka.Leadership, now Stamp) bool {
-	if len(p.state.ISR) > 0 || after.Recovery != kafka.Recovered {
+	if !p.state.Emptied() || after.Recovery != kafka.Recovered {
 		return false
 	}
 	if p.lastISR != nil {
