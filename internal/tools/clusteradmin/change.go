@@ -30,7 +30,8 @@ type Result struct {
 	Plan   string `json:"plan,omitempty"` // in a dry run
 	Error  string `json:"error,omitempty"`
 
-	looksStale bool // a reassignment seems to have failed, but the broker may not have heard of its end
+	err        error // behind Error, after ResultOf
+	looksStale bool  // a reassignment seems to have failed, but the broker may not have heard of its end
 }
 
 // The values of a result that callers act on.
@@ -45,10 +46,10 @@ const (
 // ResultOf returns done, or a failure if there is an error.
 func ResultOf(item, done string, err error) Result {
 	if _, ok := errors.AsType[repeatError](err); ok {
-		return Result{Item: item, Result: ResultUnknown, Error: err.Error()}
+		return Result{Item: item, Result: ResultUnknown, Error: err.Error(), err: err}
 	}
 	if err != nil {
-		return Result{Item: item, Result: ResultFailed, Error: ExplainNoAuth(err).Error()}
+		return Result{Item: item, Result: ResultFailed, Error: ExplainNoAuth(err).Error(), err: err}
 	}
 	return Result{Item: item, Result: done}
 }

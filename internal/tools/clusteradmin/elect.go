@@ -107,7 +107,7 @@ func PredictElection(ctx context.Context, admin Reader, unclean bool, tps []kafk
 	for _, tp := range tps {
 		p, ok := topics.partition(tp)
 		switch {
-		case !ok && topics[tp.Topic].Error == kafka.TopicAuthorizationFailed.Error():
+		case !ok && topics[tp.Topic].denied != nil:
 			err = nil // only the controller can tell
 		case !ok:
 			e.missing, err = append(e.missing, tp), kafka.UnknownTopicOrPartition

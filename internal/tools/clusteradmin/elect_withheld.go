@@ -2,8 +2,8 @@ package clusteradmin
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -57,7 +57,7 @@ func explainWithheld(results, withheld []Result) []Result {
 		reasons[r.Item] = r
 	}
 	for i, r := range results {
-		if reason, ok := reasons[r.Item]; ok && strings.HasPrefix(r.Error, kafka.EligibleLeadersNotAvailable.Error()) {
+		if reason, ok := reasons[r.Item]; ok && errors.Is(r.err, kafka.EligibleLeadersNotAvailable) {
 			results[i] = reason
 		}
 	}

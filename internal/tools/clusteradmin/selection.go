@@ -36,7 +36,7 @@ func (s Selection) Resolve(ctx context.Context, admin Reader) ([]kafka.TopicPart
 	if err != nil {
 		return nil, err
 	}
-	hidden := func(topic string) bool { return topics[topic].Error == kafka.TopicAuthorizationFailed.Error() }
+	hidden := func(topic string) bool { return topics[topic].denied != nil }
 	tps, whole := slices.Clone(s.Partitions), slices.Clone(s.Topics)
 	for _, name := range s.Names {
 		tp, wellFormed := PartitionNamed(name)

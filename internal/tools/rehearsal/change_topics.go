@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/admin/adminzk"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -53,7 +52,7 @@ func (c Delete) rehearse(r *rehearsal) {
 // failInternal reports the refusal, if any, that the live command gives without --force.
 func (r *rehearsal) failInternal(topic string, refusal error) {
 	if refusal != nil {
-		r.fail("internal-topic", topic, "this"+strings.TrimPrefix(refusal.Error(), topic), "")
+		r.fail("internal-topic", topic, refusal.Error(), "")
 	}
 }
 
