@@ -176,6 +176,8 @@ func topicViewOf(c *zkmeta.Cluster, t *zkmeta.Topic) Topic {
 			if isr := p.State.Payload.ISR; isr != nil { // JSON shows an empty ISR as a list too
 				view.ISR = isr
 			}
+		case zkmeta.Missing:
+			view.neverLed = true
 		case zkmeta.Unusable:
 			view.Error = c.Problem(zkpaths.PartitionStatePath(kafka.TopicPartition{Topic: t.Name, Partition: p.Partition})).Err.Error()
 		}

@@ -129,13 +129,16 @@ func moveDanger(p Partition, target []kafka.BrokerID, live func(kafka.BrokerID) 
 	if givenUp := kafka.Without(p.Adding, target); p.Error != "" && len(givenUp) > 0 {
 		return fmt.Errorf("the replicas on %s would be deleted, and the ISR is unknown (%s); try again when \"topics describe\" shows it", humanize.Brokers(givenUp), p.Error)
 	}
-	neverLed := p.Epoch == kafka.NoEpoch && len(p.ISR) == 0
-	if neverLed || reassignment.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
+	if p.neverLed || reassignment.CheckCopies(p.Assignment(), p.ISR, live, target) == nil {
 		return nil
 	}
 	if len(p.ISR) == 0 {
-		return fmt.Errorf(`the ISR is empty, and the replicas on %s would be deleted although they may have the last records; give the partition a leader with "elect unclean" first`,
-			humanize.Brokers(kafka.Without(p.Adding, target)))
+		remedy := `give the partition a leader with "elect unclean" first`
+		if p.Epoch == kafka.NoEpoch && p.Error == "" {
+			remedy += "; if it has never had a leader, give --zookeeper, which shows that"
+		}
+		return fmt.Errorf("the ISR is empty, and the replicas on %s would be deleted although they may have the last records; %s",
+			humanize.Brokers(kafka.Without(p.Adding, target)), remedy)
 	}
 	good := slices.DeleteFunc(slices.Clone(p.ISR), func(id kafka.BrokerID) bool { return !live(id) })
 	if len(good) == 0 {

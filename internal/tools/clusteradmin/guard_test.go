@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/internal/tools/reassignplan"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -20,6 +22,9 @@ func growing(n int32, isr ...kafka.BrokerID) Partition {
 
 // emptied is growing without a leader, and with an empty ISR.
 var emptied = Partition{Leader: kafka.NoLeader, Replicas: idList{4, 2, 3}, Adding: idList{2, 3}}
+
+// emptiedOn24 is how Kafka 2.4 describes it: without a leader, it gives no leader epoch.
+var emptiedOn24 = Partition{Leader: kafka.NoLeader, Epoch: kafka.NoEpoch, Replicas: idList{4, 2, 3}, Adding: idList{2, 3}}
 
 func moveTo(n int32, target ...kafka.BrokerID) []zkpaths.Reassignment {
 	return []zkpaths.Reassignment{{Partition: kafka.TopicPartition{Topic: "t", Partition: n}, Replicas: target}}
@@ -56,6 +61,7 @@ func TestMovesKeepTheLastInSyncReplica(t *testing.T) {
 		"replace":                     {growing(0, 2), idList{1, 2, 3}, idList{3, 1}, "keeps broker 2"},
 		"replace and keep":            {growing(0, 2), idList{1, 2, 3}, idList{2, 1}, ""},
 		"cancel, empty ISR":           {emptied, idList{1, 2, 3, 4}, nil, `the replicas on brokers 2 and 3 would be deleted although they may have the last records; give the partition a leader with "elect unclean"`},
+		"cancel, empty ISR on 2.4":    {emptiedOn24, idList{1, 2, 3, 4}, nil, "the ISR is empty, and the replicas on brokers 2 and 3 would"},
 		"replace, empty ISR":          {emptied, idList{1, 2, 3, 4}, idList{2, 1}, "the ISR is empty, and the replicas on broker 3 would"},
 		"extend, empty ISR":           {emptied, idList{1, 2, 3, 4}, idList{2, 3, 1}, ""},
 		"shrink to a dead replica":    {Partition{Leader: 4, Replicas: idList{4, 2}, ISR: idList{4, 2}}, idList{1, 2}, idList{4}, "keeps broker 2"},
@@ -169,8 +175,14 @@ func TestUncleanElectionWarnsOfANewReplica(t *testing.T) {
 }
 
 func TestAPartitionThatNeverHadALeaderHasNothingToLose(t *testing.T) {
-	p := emptied
-	p.Epoch = kafka.NoEpoch
+	g := treetest.New()
+	g.Broker(4, "")
+	g.Set(zkpaths.TopicPath("t"), []byte(`{"version":2,"partitions":{"0":[4,2,3]},"adding_replicas":{"0":[2,3]}}`))
+	c, err := zkmeta.Read(t.Context(), g.Tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := topicViewOf(c, c.Topic("t")).Partitions[0]
 	if err := moveDanger(p, idList{4}, func(kafka.BrokerID) bool { return true }); err != nil {
 		t.Error(err)
 	}

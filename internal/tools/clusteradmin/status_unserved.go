@@ -123,7 +123,7 @@ func (s *Status) addUncreated(topics []Topic) {
 			empty = append(empty, zkpaths.TopicPath(t.Name))
 		}
 		for _, p := range t.Partitions {
-			if hasState := p.Epoch != kafka.NoEpoch || p.Error != ""; hasState {
+			if !p.neverLed {
 				continue
 			}
 			name := kafka.TopicPartition{Topic: t.Name, Partition: p.Partition}.String()

@@ -37,6 +37,10 @@ type Partition struct {
 	Offline   []kafka.BrokerID `json:"offline_replicas,omitempty"` // only brokers know them
 	Epoch     int32            `json:"leader_epoch"`
 	Error     string           `json:"error,omitempty"`
+
+	// neverLed means that the state znode is missing. A broker's metadata cannot show that: Kafka 2.4 gives no leader
+	// epoch for any partition without a leader, and older releases give none at all.
+	neverLed bool
 }
 
 // Assignment returns the replicas, with those being added and removed.
