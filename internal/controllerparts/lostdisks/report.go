@@ -194,5 +194,5 @@ func (u *Unaskable) Report(problems *problem.Reporter, answers []diskcheck.DiskA
 	problems.Report(problem.Warning("the guard against lost disks does not cover brokers that cannot be asked", logrus.Fields{"brokers": ids}), problem.Problem{
 		Subject: humanize.Brokers(ids), Outcome: problem.Accepted, Brokers: ids,
 		Reason: fmt.Sprintf("a lost disk would go unnoticed: broker %d %s", ids[0], refusals[0].Refusal),
-		Remedy: "the guard needs Kafka 1.0 or later, and the right to Describe the cluster"})
+		Remedy: "the guard needs Kafka 1.0 or later, and the right to Describe the cluster; for another error, read the broker's log"})
 }

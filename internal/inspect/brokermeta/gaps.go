@@ -137,7 +137,7 @@ func howToLearn(parts Parts, err error) string {
 		return "leave out --probe=false"
 	case errors.Is(err, ErrTooOld) && parts&Settings != 0:
 		return "give --config server.properties for the settings, and read the broker's log"
-	case errors.Is(err, ErrTooOld):
+	case errors.Is(err, ErrTooOld), errors.Is(err, ErrUndescribedDir):
 		return "read the broker's log"
 	}
 	return "run this again when the broker answers, or with a longer --timeout"

@@ -42,9 +42,8 @@ func AskLogs(ctx context.Context, broker kmsg.Requestor, tps []kafka.TopicPartit
 	for topic, partitions := range byTopic(tps) {
 		dirs.Topics = append(dirs.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: partitions})
 	}
-	resp, err := dirs.RequestWith(ctx, broker)
-	if err == nil && len(resp.Dirs) > 0 { // a user without the right gets none
-		logs.Disks = diskcheck.DisksOf(resp.Dirs)
+	if resp, err := dirs.RequestWith(ctx, broker); err == nil {
+		logs.Disks, _ = diskcheck.DisksOf(resp.Dirs) // the end offsets may be enough
 	}
 	return logs
 }

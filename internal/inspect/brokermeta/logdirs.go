@@ -3,10 +3,12 @@ package brokermeta
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -20,6 +22,11 @@ func (c connection) logDirs(ctx context.Context) ([]LogDir, error) {
 		resp.ErrorCode = int16(kafka.ClusterAuthorizationFailed)
 	}
 	slices.SortFunc(resp.dirs, func(a, b LogDir) int { return cmp.Compare(a.Path, b.Path) })
+	for _, dir := range resp.dirs {
+		if err := diskcheck.CheckDir(dir.Path, dir.Error); err != nil {
+			return nil, fmt.Errorf("%w: it %w", ErrUndescribedDir, err)
+		}
+	}
 	return resp.dirs, refusal(resp.ErrorCode, "Describe")
 }
 

@@ -1,6 +1,7 @@
 package brokermeta
 
 import (
+	"errors"
 	"reflect"
 	"testing"
 
@@ -39,6 +40,20 @@ func TestLogDirsAreReadInEveryVersion(t *testing.T) {
 				t.Errorf("version %d: %d of %d bytes are accepted", resp.Version, n, len(data))
 			}
 		}
+	}
+}
+
+// Such a directory lists no replica, although it works.
+func TestLogDirsWithAnotherErrorAreUnknown(t *testing.T) {
+	inChroot := fake{id: 2, change: func(resp kmsg.Response) bool {
+		if r, ok := resp.(*kmsg.DescribeLogDirsResponse); ok {
+			r.Dirs = []kmsg.DescribeLogDirsResponseDir{{Dir: "/a", ErrorCode: int16(kafka.UnknownServerError)}}
+		}
+		return true
+	}}
+	b := prober.Ask(t.Context(), registered(t, nil, at(inChroot.serve(t))), LogDirs).Broker(2)
+	if b.LogDirs.Known || !errors.Is(b.LogDirs.Err, ErrUndescribedDir) {
+		t.Errorf("got %+v", b.LogDirs)
 	}
 }
 

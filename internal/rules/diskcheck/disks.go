@@ -1,6 +1,8 @@
 package diskcheck
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -27,11 +29,28 @@ func NewDisks(failedDirs []string) *Disks {
 	return &Disks{failedDirs: slices.Sorted(slices.Values(failedDirs)), replicas: map[kafka.TopicPartition]replica{}}
 }
 
-// DisksOf returns the disks that a response describes.
-func DisksOf(dirs []kmsg.DescribeLogDirsResponseDir) *Disks {
+// CheckDir returns an error unless the code with which a broker describes a log directory says that it works, or has
+// failed. From Kafka 3.3 on, a healthy one gets UNKNOWN_SERVER_ERROR if Java finds no mount point for it, as in a chroot,
+// and then lists no replica. Such an answer shows as little as a denial.
+func CheckDir(path string, code kafka.ErrorCode) error {
+	if code == kafka.NoError || code == kafka.KafkaStorageError {
+		return nil
+	}
+	return fmt.Errorf("answers DescribeLogDirs with %v for %q", code, path)
+}
+
+// DisksOf returns the disks that a response describes, or nil and why it shows nothing.
+func DisksOf(dirs []kmsg.DescribeLogDirsResponseDir) (*Disks, error) {
+	if len(dirs) == 0 { // how Kafka refuses before version 3
+		return nil, errors.New("denies DescribeLogDirs")
+	}
 	var failed []string
 	for _, dir := range dirs {
-		if dir.ErrorCode != 0 {
+		code := kafka.ErrorCode(dir.ErrorCode)
+		if err := CheckDir(dir.Dir, code); err != nil {
+			return nil, err
+		}
+		if code == kafka.KafkaStorageError {
 			failed = append(failed, dir.Dir)
 		}
 	}
@@ -43,7 +62,7 @@ func DisksOf(dirs []kmsg.DescribeLogDirsResponseDir) *Disks {
 			}
 		}
 	}
-	return d
+	return d, nil
 }
 
 // Add notes a log. A future log, which a move between log directories is filling, is no folder to lead from, but its

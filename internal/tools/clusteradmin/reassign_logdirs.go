@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
+	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
 	"github.com/zkcontroller/zkcontroller/internal/tools/planfile"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -83,6 +84,11 @@ func locate(ctx context.Context, admin Admin, moves []zkpaths.Reassignment) ([]d
 func logDirsError(resp *kmsg.DescribeLogDirsResponse) error {
 	if resp.Version < 3 && len(resp.Dirs) == 0 { // these versions have no error code
 		resp.ErrorCode = int16(kafka.ClusterAuthorizationFailed)
+	}
+	for _, dir := range resp.Dirs {
+		if err := diskcheck.CheckDir(dir.Dir, kafka.ErrorCode(dir.ErrorCode)); err != nil {
+			return fmt.Errorf("the broker %w; its log has the reason", err)
+		}
 	}
 	return answerError(resp, resp.ErrorCode, nil)
 }
