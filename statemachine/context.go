@@ -27,6 +27,7 @@ type Context struct {
 	unverified    map[kafka.BrokerID]struct{} // see folders.go
 	missing       map[Replica]struct{}
 	sortedMissing []Replica // nil when it must be rebuilt
+	Records       Records   // see emptyisr.go; nil without the guard against lost disks
 
 	moving     map[kafka.TopicPartition]struct{} // being reassigned
 	queued     map[string]struct{}               // topics queued for deletion

@@ -13,6 +13,20 @@ import (
 // The disk may only be unmounted, so the controller that has emptied an ISR still counts its last member as in sync.
 // That must not outlast the term: a controller without the guard lets the broker create an empty folder.
 
+// Records is what the guard knows of the replicas of partitions with an emptied ISR. A folder proves nothing there: an
+// earlier controller, or a reassignment, may have had it created. So an automatic unclean election waits for Records.
+type Records interface {
+	// MayLead reports whether r has said that it may have records, or no replica has any.
+	MayLead(r Replica) bool
+	// Await has the replicas of p asked, and its election repeated when they answer.
+	Await(p *Partition)
+}
+
+// awaitsRecords reports whether an election of p under s is one that waits for Records.
+func (c *Context) awaitsRecords(p *Partition, s Strategy) bool {
+	return c.Records != nil && s == OfflineElection && p.Emptied()
+}
+
 // Emptied reports whether the partition has a state, and that has neither a leader nor a member of the ISR.
 func (p *Partition) Emptied() bool { return p.HasLeadership && p.Leadership.Emptied() }
 

@@ -180,6 +180,9 @@ func (c *Context) planElection(plan *PartitionPlan, change PartitionChange, zk Z
 	}
 	e, ok := c.Elect(p, zk.Leadership, s, allowed)
 	if !ok {
+		if allowed && c.awaitsRecords(p, s) {
+			c.Records.Await(p)
+		}
 		err := fmt.Errorf("%w: no replica of %v can be elected (%s election, ISR %v)", ErrStateChange, p.Assignment.Replicas, s, zk.ISR)
 		plan.fail(p, change.To, c.blameMarks(err, p, s.candidates(p), p.InSync(zk.ISR)))
 		return

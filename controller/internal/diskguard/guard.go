@@ -113,8 +113,10 @@ func (g *Guard) takeAnswer(id kafka.BrokerID, about []kafka.TopicPartition) (dis
 	return answer, ok
 }
 
-// TakeRecordAnswers takes what brokers have said about their records. ReleaseMissing acts on it.
-func (g *Guard) TakeRecordAnswers() {
+// TakeRecordAnswers takes what brokers have said about their records. ReleaseMissing acts on it, except for the
+// unclean elections that have waited for it, which are repeated here.
+func (g *Guard) TakeRecordAnswers(ctx context.Context) error {
+	answered := map[kafka.TopicPartition]bool{}
 	for _, id := range g.State.BrokerIDs() {
 		about, open := g.LostDisks.RecordQuestion(id)
 		if !open {
@@ -122,8 +124,23 @@ func (g *Guard) TakeRecordAnswers() {
 		}
 		if answer, ok := g.takeAnswer(id, about); ok {
 			g.LostDisks.SetRecords(id, answer)
+			for _, tp := range about {
+				if g.LostDisks.Awaited(g.State.Partition(tp)) {
+					answered[tp] = true
+				}
+			}
 		}
 	}
+	if len(answered) == 0 {
+		return nil
+	}
+	ps, err := g.PartitionStateMachine.NeedingLeaders(ctx, "")
+	if err != nil {
+		return err
+	}
+	ps = slicesx.Filter(ps, func(p *statemachine.Partition) bool { return answered[p.TopicPartition] })
+	_, err = g.PartitionStateMachine.HandleStateChanges(ctx, ps, statemachine.OnlinePartition, statemachine.OfflineElection)
+	return err
 }
 
 // restartPatience restarts the time after which silent brokers are reported.

@@ -22,6 +22,7 @@ type Inquiry struct {
 	failedDirs map[kafka.BrokerID][]string                  // as of the answers about folders
 	asked      map[kafka.BrokerID][]*statemachine.Partition // the open questions for records
 	content    map[statemachine.Replica]content             // of the other replicas, while a partition waits
+	awaited    map[*statemachine.Partition]bool             // see unclean.go
 	outdated   map[*statemachine.Partition]bool             // see StateRead
 	reported   []string                                     // the keys of the problems of ReportWaits
 }
@@ -35,6 +36,7 @@ func New(state *statemachine.Context, damaged *problem.Damage, problems *problem
 		failedDirs: map[kafka.BrokerID][]string{},
 		asked:      map[kafka.BrokerID][]*statemachine.Partition{},
 		content:    map[statemachine.Replica]content{},
+		awaited:    map[*statemachine.Partition]bool{},
 		outdated:   map[*statemachine.Partition]bool{},
 	}
 }

@@ -49,7 +49,14 @@ func (q *Inquiry) Review() Review {
 			leaderless = append(leaderless, r)
 		}
 	}
-	review.Ask = q.askForRecords(leaderless)
+	var inDoubt []statemachine.Replica
+	for _, r := range leaderless {
+		inDoubt = append(inDoubt, others(r)...)
+	}
+	for _, p := range q.stillAwaited() {
+		inDoubt = append(inDoubt, statemachine.Replicas(p, p.Assignment.Replicas)...)
+	}
+	review.Ask = q.askForRecords(inDoubt)
 	lost := slicesx.Filter(leaderless, func(r statemachine.Replica) bool { return len(q.failedDirs[r.Broker]) == 0 })
 	review.lastCopy = slicesx.Filter(lost, q.othersAreEmpty)
 	review.lastMembers = slicesx.Filter(lost, func(r statemachine.Replica) bool { return slices.Equal(r.ISR, []kafka.BrokerID{r.Broker}) })
@@ -81,7 +88,7 @@ func (q *Inquiry) othersAreEmpty(r statemachine.Replica) bool {
 	return !slices.ContainsFunc(others(r), func(o statemachine.Replica) bool { return q.content[o] != noRecords })
 }
 
-// askForRecords opens the questions whether the other replicas of rs have records. An answer holds only while the
+// askForRecords opens the questions whether the replicas rs have records. An answer holds only while the
 // partition has no leader, so those about other partitions are dropped.
 func (q *Inquiry) askForRecords(rs []statemachine.Replica) (ask []kafka.Broker) {
 	if len(rs) == 0 {
@@ -96,11 +103,9 @@ func (q *Inquiry) askForRecords(rs []statemachine.Replica) (ask []kafka.Broker) 
 
 	questions := map[kafka.BrokerID][]*statemachine.Partition{}
 	for _, r := range rs {
-		for _, o := range others(r) {
-			if q.canBeAsked(o.Broker) && q.content[o] == notAsked {
-				q.content[o] = beingAsked
-				questions[o.Broker] = append(questions[o.Broker], o.Partition)
-			}
+		if q.canBeAsked(r.Broker) && q.content[r] == notAsked {
+			q.content[r] = beingAsked
+			questions[r.Broker] = append(questions[r.Broker], r.Partition)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(questions)) {
