@@ -71,7 +71,9 @@ func TestReplicaWithoutAFolderLeavesTheISRAndWaitsForAVerifiedLeader(t *testing.
 			s := newScripted(t)
 			s.disks.lostGone[2] = true
 			s.disks.slow[1], s.disks.slow[2] = true, late
-			s.failOver()
+			s.replaceController()
+			s.must(s.Bounce(2))
+			s.must(s.Stabilize())
 			if late {
 				s.describeDisksLate(2)
 			}

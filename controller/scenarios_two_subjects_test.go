@@ -191,7 +191,10 @@ func TestMissingFoldersOfBothDeadBrokersAreForgotten(t *testing.T) {
 	s := newScripted(t)
 	s.disks.lostGone[2], s.disks.lostGone[3] = true, true
 	s.disks.slow[1] = true // the replicas are not created again until their leader is verified
-	s.failOver()
+	s.replaceController()
+	s.must(s.Bounce(2))
+	s.must(s.Bounce(3))
+	s.must(s.Stabilize())
 	if got := s.Active().Controller().Gauges().Missing; len(got) != 2 {
 		t.Fatalf("the missing folders are %+v, want one on each follower", got)
 	}

@@ -58,7 +58,8 @@ type Partition struct {
 	Assignment kafka.ReplicaAssignment
 	Assigned   bool // the topic's assignment names it
 	kafka.Leadership
-	HasLeadership bool // Leadership is cached
+	HasLeadership bool  // Leadership is cached
+	StateCzxid    int64 // of the state znode, if the leadership was read into the cache; otherwise 0
 	State         PartitionState
 	Topic         *Topic
 	replicas      []replicaEntry

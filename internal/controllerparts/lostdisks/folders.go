@@ -88,11 +88,19 @@ func (q *Inquiry) FolderQuestion(id kafka.BrokerID) (about []kafka.TopicPartitio
 func (q *Inquiry) SetFolders(id kafka.BrokerID, about []kafka.TopicPartition, answer diskcheck.DiskAnswer) {
 	q.state.SetUnverified(id, false)
 	q.failedDirs[id] = answer.FailedDirs
-	lacking := q.lacking(answer)
+	lacking := slices.DeleteFunc(q.lacking(answer), func(p *statemachine.Partition) bool { return q.isCreating(id, p) })
 	for _, p := range lacking {
 		q.state.SetFolderMissing(statemachine.Replica{Partition: p, Broker: id}, true)
 	}
 	q.reportMissing(id, lacking, len(about))
+}
+
+// isCreating reports whether a broker lacks the folder of p only because it has yet to create it, as at a takeover during
+// a topic's creation. A broker that has run since before the partition's first state was written has lost no folder, unless
+// a log directory has failed. A state that was changed or restored shows nothing: the folder may have been missing all along.
+func (q *Inquiry) isCreating(id kafka.BrokerID, p *statemachine.Partition) bool {
+	firstState := p.HasLeadership && p.ZKVersion == 0 && p.LeaderEpoch == kafka.InitialLeaderEpoch
+	return firstState && p.StateCzxid > q.epochs[id] && len(q.failedDirs[id]) == 0
 }
 
 // lacking returns those partitions of an answer that still exist.

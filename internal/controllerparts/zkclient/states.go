@@ -75,6 +75,7 @@ func (z *Client) UpdateLeaderAndISRCache(ctx context.Context, ps []*statemachine
 		if zk := z.decodeState(p.TopicPartition, reads[i].Path, nodes[i]); zk.Err == nil {
 			z.LeaderLog.Read(p, zk, true)
 			p.SetLeadership(zk.Leadership)
+			p.StateCzxid = nodes[i].Stat.Czxid
 			z.LostDisks.StateRead(p, nodes[i].Stat)
 		}
 	}
