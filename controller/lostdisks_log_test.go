@@ -8,7 +8,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/logging"
 	"github.com/zkcontroller/zkcontroller/internal/sim"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
@@ -142,17 +141,24 @@ func TestReassignmentOffALeaderWithoutASessionAdvisesItsRestart(t *testing.T) {
 	}
 }
 
-// A broker could win the election that follows the deletion of /controller.
+// A broker could win the election that follows the deletion of /controller. The state change log has remedies too.
 func TestRemediesOfTheGuardedControllerHandTheRoleToAnotherRun(t *testing.T) {
-	for want, s := range map[string]simulated{
-		"only then delete /controller":                 newSimulated(t, controller.Options{}),
-		"only then start another run with --take-over": newGuarded(t).simulated,
+	state := zkpaths.PartitionStatePath(gone0)
+	for remedy, damage := range map[string]func(simulated){
+		"the partition is left alone": func(s simulated) {
+			s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: state, Data: []byte("{"), Version: zkserver.AnyVersion})
+		},
+		"the right to read and write": func(s simulated) {
+			s.Active().Store.Inject(sim.Fault{Op: "set", Path: state, Code: zkpaths.NoAuth, Times: -1})
+		},
 	} {
-		s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.PartitionStatePath(gone0), Data: []byte("{"), Version: zkserver.AnyVersion})
+		s := newGuarded(t).simulated
+		damage(s)
 		s.Kill(1)
 		s.must(s.Stabilize())
-		if _, found := s.lineWith("remedy", want); !found {
-			t.Errorf("no remedy says %q", want)
+		line, _ := s.lineWith("remedy", remedy)
+		if said := fmt.Sprint(line); !strings.Contains(said, "under run, start another instance with --take-over; otherwise delete /controller") {
+			t.Errorf("the line with the remedy %q is %s", remedy, said)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // RereadByElection is the remedy for a partition without a state, of which this controller does not know the past.
-const RereadByElection = "delete /controller, so that the next controller reads it; " +
+const RereadByElection = problem.ElectController + ", which reads it; " +
 	"do that only if no broker has records of the partition, because it starts empty"
 
 // Diff is how a topic znode differs from memory in the partitions that memory has.

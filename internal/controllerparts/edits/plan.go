@@ -84,7 +84,7 @@ func (p *Plan) ReportSkipped(entry zkpaths.Reassignment) {
 		return
 	}
 	ignored := problem.OfReassignment(tp, problem.Ignored, "the partition is already being reassigned to "+humanize.BrokerList(target),
-		"wait until that has ended, or delete /controller: below protocol version 2.4, only a new controller replaces a running reassignment")
+		"wait until that has ended, or "+problem.ElectController+": below protocol version 2.4, only a new controller replaces a running reassignment")
 	ignored.Subject = key
 	p.problems.ReportWhile(key, problem.Warning("reassignment ignored", problem.Fields(tp)), ignored,
 		func() bool { return p.czxid != 0 && p.state.Moving(tp) })

@@ -40,7 +40,7 @@ func (x *Explainer) remedyOf(code kafka.ErrorCode, ofPartitions bool) string {
 	case code == kafka.InconsistentTopicID:
 		return "the broker has these partitions under another topic id. If other replicas serve them, its folders are left from an earlier topic: " +
 			"stop it, move those folders out of its log directories, and start it. " +
-			"If no replica does and the znode's topic_id was changed, put back the id from their partition.metadata and delete /controller"
+			"If no replica does and the znode's topic_id was changed, put back the id from their partition.metadata and " + problem.ElectController
 	case code == kafka.StaleControllerEpoch && ofPartitions:
 		return "the broker knew these new partitions already. None if it leads or follows them; " +
 			"otherwise it may have replicas of an earlier topic of this name: " +

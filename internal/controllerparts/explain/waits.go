@@ -165,7 +165,7 @@ func (x *Explainer) moveWait(t *statemachine.Topic, policy reassignment.Policy) 
 func howToReplaceMove(policy reassignment.Policy) string {
 	const replace = "delete " + zkpaths.ReassignPartitions + " and create it with the right replicas"
 	if policy == reassignment.TwelveSteps {
-		return replace + ", and then delete /controller: below protocol version 2.4, only a new controller replaces a running reassignment"
+		return replace + ", and then " + problem.ElectController + ": below protocol version 2.4, only a new controller replaces a running reassignment"
 	}
 	return replace
 }

@@ -94,7 +94,7 @@ func TestWhyAReassignmentWaits(t *testing.T) {
 		{"before 2.4", func(f *fixture) {
 			f.facts.Policy = reassignment.TwelveSteps
 			f.move(0, 1, 7)
-		}, rows("reassignment of t-0 waits … delete /admin/reassign_partitions … then delete /controller")},
+		}, rows("reassignment of t-0 waits … delete /admin/reassign_partitions … then elect a new controller")},
 		{"a broker that stays is absent", func(f *fixture) { f.move(0, 7, 7, 1) }, rows("reassignment of t-0 waits: broker 7")},
 
 		{"followers copy records", func(f *fixture) { f.move(0, 1, 2) }, nil},

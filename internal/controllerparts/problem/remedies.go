@@ -1,10 +1,6 @@
 package problem
 
-import (
-	"strings"
-
-	"github.com/zkcontroller/zkcontroller/zkpaths"
-)
+import "github.com/zkcontroller/zkcontroller/zkpaths"
 
 const (
 	brokerRemedy = "correct it with set, or restart the broker, which counts as absent until then; remove the node if no broker owns it"
@@ -15,9 +11,13 @@ const (
 		`if the partition stays stuck, ` + SafeFailover
 )
 
+// ElectController is the step of every remedy that needs a new controller. Under run, a broker could win the election
+// that follows the deletion of /controller, and a broker has no guard against lost disks.
+const ElectController = "elect a new controller (under run, start another instance with --take-over; otherwise delete /controller)"
+
 // SafeFailover has a new controller do the work that this one has left undone. The order matters, because a new
 // controller may elect a replica that lacks the last leader's acks=1 records.
-const SafeFailover = "start its stopped brokers, the last leader first, and only then delete /controller"
+const SafeFailover = "start its stopped brokers, the last leader first, and only then " + ElectController
 
 // The remedies for a read or write of a partition's state that an ACL has denied. The controller repeats neither.
 const (
@@ -46,12 +46,3 @@ func ownRemedy(bad *zkpaths.PayloadError) string {
 // EmptyISRRemedy is for a partition whose ISR an earlier controller has emptied.
 const EmptyISRRemedy = "start the partition's brokers on their disks, then run zkcontroller elect unclean for it, which elects the longest log; " +
 	"Kafka's own unclean election may choose an empty replica"
-
-// withoutOpenElection adapts a remedy that needs a new controller to the guard against lost disks. A broker could win the
-// election that follows the deletion of /controller, and a broker has no guard.
-func (r *Reporter) withoutOpenElection(p Problem) Problem {
-	if r.GuardsDisks {
-		p.Remedy = strings.ReplaceAll(p.Remedy, "delete "+zkpaths.Controller, "start another run with --take-over")
-	}
-	return p
-}

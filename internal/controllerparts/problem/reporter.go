@@ -19,8 +19,6 @@ const (
 // dashboard and dev's terminal take them from that record. A lasting problem has a row when it begins or changes, and
 // another when it ends.
 type Reporter struct {
-	GuardsDisks bool // see withoutOpenElection
-
 	log     logrus.FieldLogger
 	repeats *logging.Repeats
 
@@ -96,7 +94,7 @@ func (r *Reporter) Log(line Line) {
 func (r *Reporter) Report(line Line, p Problem) { r.report(line, p) }
 
 // Record is Report for a problem that the log has already. It only adds the row.
-func (r *Reporter) Record(p Problem) { r.event.add(r.withoutOpenElection(p)) }
+func (r *Reporter) Record(p Problem) { r.event.add(p) }
 
 // AnyRecorded reports whether the present event has a row other than the end of a problem.
 func (r *Reporter) AnyRecorded() bool { return r.event.begun > 0 }
@@ -161,7 +159,6 @@ func (r *Reporter) End(key string) {
 }
 
 func (r *Reporter) report(line Line, p Problem) (recorded bool) {
-	p = r.withoutOpenElection(p)
 	entry := r.log.WithFields(line.Fields).WithFields(logrus.Fields{logging.OutcomeField: string(p.Outcome), "reason": p.Reason})
 	if p.Path != "" {
 		entry = entry.WithField("path", p.Path)
