@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -386,6 +387,30 @@ func TestRecoverTopicMeetsAnotherWriter(t *testing.T) {
 				c.want(c.restore, 0, "restored")
 				c.wantAllRecords()
 			}
+		})
+	}
+}
+
+// If the command deleted /controller, a broker could win, and it has no guard against lost disks.
+func TestRecoverTopicLeavesTheRoleToRun(t *testing.T) {
+	for name, flags := range map[string][]string{"unregistered": nil, "registered": {"--register"}} {
+		t.Run(name, func(t *testing.T) {
+			c := startLostTopic(t)
+			takeOver := func(id string) {
+				args := []string{"run", "--take-over", "--zookeeper", c.ZooKeeper.Connect(), "--broker-id", id, "--listener", "PLAINTEXT://127.0.0.1:0"}
+				testenv.Start(t, "run", exec.Command(installed(t), append(args, flags...)...)).AwaitMatch(`msg=(ready)`)
+			}
+			takeOver("1000")
+			c.lose()
+			epoch := c.ControllerEpoch()
+			c.want(c.restore+" --dry-run", 0, "--take-over")
+			c.want(c.restore, 5, "restored, but not in use yet.*--take-over")
+			if c.ControllerEpoch() != epoch || !c.ZooKeeper.Exists(zkpaths.Controller) {
+				t.Fatal("the command has ended the controller's term")
+			}
+			takeOver("1001")
+			c.want("wait --timeout 1m", 0, "")
+			c.wantAllRecords()
 		})
 	}
 }

@@ -22,7 +22,7 @@ func recoverTopicCommand() *cobra.Command {
 
 The snapshot may be old. Replicas and leaders come from the running brokers (Kafka 2.1 or later), which this machine must reach. If the topic's settings are lost too, they come from the snapshot, but delete nothing until you run the command that is printed.
 
-The command refuses if the name is taken or marked for deletion, during a migration to KRaft, and if no replica is sure to have all acknowledged records. It ends by having a new controller elected, and waits for the leaders. If it is cut short, run it again; many partitions need a longer --timeout.`,
+The command refuses if the name is taken or marked for deletion, during a migration to KRaft, and if no replica is sure to have all acknowledged records. It ends by having a new controller elected, and waits for the leaders. Under "run" it exits with 5 instead, and you finish by starting another instance with --take-over. If it is cut short, run it again; many partitions need a longer --timeout.`,
 		Example: `  zkcontroller recover topic orders --from s.jsonl --zookeeper zk:2181 --dry-run
   zkcontroller recover topic orders --from /backup/zookeeper --zookeeper zk:2181`,
 	}
