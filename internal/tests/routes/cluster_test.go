@@ -28,6 +28,7 @@ func TestMain(m *testing.M) { os.Exit(testenv.RunWithProgram(m, &program)) }
 type cluster struct {
 	*testing.T
 	zooKeeper, brokers, admin string
+	dataDir                   string // "" if the brokers have no disks
 }
 
 // startCluster makes sessions outlast the test, so that a broker that has crashed stays registered.
@@ -35,14 +36,16 @@ type cluster struct {
 func startCluster(t *testing.T, freeBytes int) *cluster {
 	cmd := exec.Command(program, "dev", "--profile", "3.9", "--brokers", "4",
 		"--set", "zookeeper.session.timeout.ms=600000", "--set", "auto.leader.rebalance.enable=false")
+	var dataDir string
 	if freeBytes > 0 {
-		cmd.Args = append(cmd.Args, "--data-dir", t.TempDir())
+		dataDir = t.TempDir()
+		cmd.Args = append(cmd.Args, "--data-dir", dataDir)
 		cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d %d", testhook.DiskSpaceVariable, 2*freeBytes, freeBytes))
 	}
 	dev := testenv.Start(t, "dev", cmd)
 	dev.AwaitMatch(`(Ready) in`)
 	address := func(label string) string { return dev.AwaitMatch(`(?m)^` + label + ` +(\S+)`) }
-	return &cluster{T: t, zooKeeper: address("ZooKeeper"), brokers: address("Brokers"), admin: address("Admin")}
+	return &cluster{T: t, zooKeeper: address("ZooKeeper"), brokers: address("Brokers"), admin: address("Admin"), dataDir: dataDir}
 }
 
 func (c *cluster) must(err error) {

@@ -15,6 +15,7 @@ type change struct {
 	action  string // a form of the dashboard's Actions, such as grow-topic?topic=t&partitions=3
 	znode   string // the path to write with zk or the dashboard's editor
 	data    string // TOPIC_ID stands for the id that the znode has
+	remove  bool   // the znode is deleted instead
 }
 
 // A route tries a change. It returns what the user sees, and the verdict.
@@ -39,15 +40,18 @@ const (
 
 var routes = map[string]route{
 	brokers: func(c *cluster, ch change) (string, verdict) {
-		return c.judge(ch.command+" --yes --bootstrap-server "+c.brokers, ch.plan)
+		return c.judgeCommand(ch, "--yes --bootstrap-server "+c.brokers)
 	},
 	zooKeeper: func(c *cluster, ch change) (string, verdict) {
-		return c.judge(ch.command+" --yes --zookeeper "+c.zooKeeper, ch.plan)
+		return c.judgeCommand(ch, "--yes --zookeeper "+c.zooKeeper)
 	},
 	rehearsal: func(c *cluster, ch change) (string, verdict) {
-		return c.judge(ch.command+" --dry-run=rehearse --zookeeper "+c.zooKeeper, ch.plan)
+		return c.judgeCommand(ch, "--dry-run=rehearse --zookeeper "+c.zooKeeper)
 	},
 	zk: func(c *cluster, ch change) (string, verdict) {
+		if ch.remove {
+			return c.judge("zk delete "+ch.znode+" --yes --zookeeper "+c.zooKeeper, "")
+		}
 		op := "create"
 		if _, exists := c.version(ch.znode); exists {
 			op = "set"
@@ -55,6 +59,9 @@ var routes = map[string]route{
 		return c.judge(fmt.Sprintf("zk %s %s %s --yes --zookeeper %s", op, ch.znode, c.payload(ch), c.zooKeeper), "")
 	},
 	editor: func(c *cluster, ch change) (string, verdict) {
+		if ch.remove {
+			return c.judgeForm("delete-znode", url.Values{"path": {ch.znode}})
+		}
 		form := url.Values{"path": {ch.znode}, "data": {c.payload(ch)}}
 		if version, exists := c.version(ch.znode); exists {
 			form.Set("version", fmt.Sprint(version))
@@ -78,6 +85,13 @@ func (c *cluster) payload(ch change) string {
 	}
 	id := regexp.MustCompile(`"topic_id":"([^"]+)"`).FindStringSubmatch(c.get(ch.znode))[1]
 	return strings.Replace(ch.data, "TOPIC_ID", id, 1)
+}
+
+func (c *cluster) judgeCommand(ch change, flags string) (string, verdict) {
+	if ch.command == "" {
+		return "", noSuchWay
+	}
+	return c.judge(ch.command+" "+flags, ch.plan)
 }
 
 // judge counts a failure and a usage error as refusals too. The row's pattern shows whether the reason is right.

@@ -2,8 +2,12 @@ package routes
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -26,6 +30,7 @@ type excuse struct {
 var (
 	znodesOnly     = excuse{accepted, "this route judges by the znodes alone, and only the brokers know"}
 	noSettingsForm = excuse{noSuchWay, "no form changes a topic's settings"}
+	onlyByZnode    = excuse{noSuchWay, "only zk and the editor delete this znode"}
 )
 
 const offsets = "__consumer_offsets"
@@ -60,6 +65,17 @@ var table = []row{
 		},
 		harm: cancel(), neighbor: move("t", "3"),
 		refusal: "every (live )?in-sync replica",
+	},
+	{
+		name: "let a broker replace the guard against lost disks", topic: "t",
+		freeBytes: 1 << 30,
+		setUp: func(c *cluster) {
+			c.byZnode("zk create /note x --yes", "")
+			c.holdUnderRun()
+		},
+		harm: change{znode: zkpaths.Controller, remove: true}, neighbor: change{znode: "/note", remove: true},
+		refusal: "keep t-0 offline.*--take-over",
+		excuses: map[string]excuse{brokers: onlyByZnode, zooKeeper: onlyByZnode, rehearsal: onlyByZnode, actions: onlyByZnode},
 	},
 	{
 		name: "delete an internal topic", topic: offsets, setUp: createBothKinds,
@@ -127,6 +143,23 @@ func (c *cluster) moveHalfWay() {
 	c.fault("pause", 4)
 	c.run("reassign execute - --yes --bootstrap-server "+c.brokers, move("t", "3,4").plan)
 	c.awaitState("t", `"isr":\[2,3\]`)
+}
+
+// holdUnderRun lets "run" take over. Broker 2, the last member of the ISR of t-0, then returns empty while broker 3 is down.
+func (c *cluster) holdUnderRun() {
+	c.create("t --replica-assignment 2:3")
+	c.produce("t", 100_000)
+	c.fault("kill", 3)
+	c.awaitState("t", `"isr":\[2\]`)
+	c.fault("kill", 2)
+	c.awaitState("t", `"leader":-1`)
+	folder := filepath.Join(c.dataDir, "broker-2", "t-0")
+	_, err := os.Stat(folder)
+	c.must(err)
+	c.must(os.RemoveAll(folder))
+	run := exec.Command(program, "run", "--take-over", "--zookeeper", c.zooKeeper, "--broker-id", "1000", "--listener", "PLAINTEXT://127.0.0.1:0")
+	testenv.Start(c.T, "run", run).Await("the takeover", func() bool { return strings.Contains(c.get(zkpaths.Controller), `"brokerid":1000`) })
+	c.fault("start", 2)
 }
 
 func entry(topic string, partition int, replicas string) string {

@@ -22,6 +22,9 @@ func (c *Change) protect(ctx context.Context) error {
 	case c.Before != nil && c.Path == zkpaths.ClusterID && string(c.seen[0].Data) == zkmeta.RebuildGuard:
 		return refuse(c.Path, "a recovery is unfinished; %s; --force changes it", zkmeta.RebuildRemedy)
 	case c.After == nil && c.request.rollsBack():
+		if err := c.protectDiskGuard(ctx); err != nil {
+			return err
+		}
 		return adminzk.Guard{Store: c.store}.Check(ctx) // KRaft may have taken over since the phase was read
 	case c.After == nil:
 		if err := c.protectFromDeletion(ctx); err != nil {
