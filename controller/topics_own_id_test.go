@@ -58,8 +58,14 @@ func TestReplicaOfTheControllerGoesToAStoppedBroker(t *testing.T) {
 			[]kafka.BrokerID{1, 100}, []kafka.BrokerID{1, 2}},
 		"it has a replica already": {func(s *scripted) { s.killInTurn(2, 3) }, []kafka.BrokerID{1, 3, 100}, []kafka.BrokerID{1, 3, 2}},
 		"it is back":               {func(s *scripted) { s.killInTurn(3); s.startInTurn(3) }, []kafka.BrokerID{1, 2, 3, 100}, []kafka.BrokerID{1, 2, 3}},
-		"it stopped in an earlier term": {func(s *scripted) { s.killInTurn(3); s.failOver() },
-			[]kafka.BrokerID{100, 1, 2}, []kafka.BrokerID{1, 2}},
+		"it stopped in an earlier term": {func(s *scripted) { s.createTopic("old", 1, 3); s.killInTurn(3); s.failOver() },
+			[]kafka.BrokerID{100, 1, 2}, []kafka.BrokerID{3, 1, 2}},
+		"the one with most replicas wins": {func(s *scripted) { s.createTopic("a", 1, 7, 8); s.createTopic("b", 1, 8) },
+			[]kafka.BrokerID{1, 2, 3, 100}, []kafka.BrokerID{1, 2, 3, 8}},
+		"only a partition that never started names it": {func(s *scripted) { s.createTopic("typo", 7) },
+			[]kafka.BrokerID{1, 2, 3, 100}, []kafka.BrokerID{1, 2, 3}},
+		"only a reassignment names it": {func(s *scripted) { s.reassignGone(1, 2, 7) },
+			[]kafka.BrokerID{1, 2, 3, 100}, []kafka.BrokerID{1, 2, 3}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScripted(t)

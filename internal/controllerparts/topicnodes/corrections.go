@@ -1,10 +1,12 @@
 package topicnodes
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/sirupsen/logrus"
 
@@ -92,6 +94,7 @@ func (s *Store) UnassignSelf(ctx context.Context, topics []*statemachine.Topic) 
 	if s.Settings.Self == nil || s.State.Registered(s.Settings.ID) {
 		return nil
 	}
+	absent := sync.OnceValue(s.absentHosts)
 	var changed []*statemachine.Topic
 	for _, t := range topics {
 		ours := false
@@ -99,7 +102,7 @@ func (s *Store) UnassignSelf(ctx context.Context, topics []*statemachine.Topic) 
 		for _, p := range t.Partitions() {
 			if !p.HasLeadership && slices.Contains(p.Assignment.Replicas, s.Settings.ID) {
 				assigned := len(p.Assignment.Replicas)
-				p.Assignment = s.withoutSelf(p.Assignment)
+				p.Assignment = s.withoutSelf(p.Assignment, absent)
 				ours = true
 				if len(p.Assignment.Replicas) < assigned {
 					dropped = append(dropped, p)
@@ -128,10 +131,10 @@ func (s *Store) BrokerGone(id kafka.BrokerID) {
 	s.stopped = slices.Insert(others, 0, id)
 }
 
-func (s *Store) withoutSelf(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
+func (s *Store) withoutSelf(a kafka.ReplicaAssignment, absent func() []kafka.BrokerID) kafka.ReplicaAssignment {
 	out := slices.Clone(a.Replicas)
 	i := slices.Index(out, s.Settings.ID)
-	if id, found := s.substitute(a.Replicas); found {
+	if id, found := s.substitute(a.Replicas, absent); found {
 		out[i] = id
 	} else if len(out) > 1 {
 		out = slices.Delete(out, i, i+1)
@@ -142,7 +145,8 @@ func (s *Store) withoutSelf(a kafka.ReplicaAssignment) kafka.ReplicaAssignment {
 // substitute returns a broker that is not among the replicas. If all live ones are, our id has made up the number for a
 // topic that Kafka would have refused. A broker that is down then gets the replica, so that the topic has its full
 // replication factor once that broker is back. The last one to stop is the least likely to have left for good.
-func (s *Store) substitute(replicas []kafka.BrokerID) (_ kafka.BrokerID, found bool) {
+// absent is called only if no live broker will do, since it reads all partitions.
+func (s *Store) substitute(replicas []kafka.BrokerID, absent func() []kafka.BrokerID) (_ kafka.BrokerID, found bool) {
 	live := s.State.LiveBrokers()
 	for k := range live {
 		candidate := live[(k+int(uint32(replicas[0])))%len(live)].ID // whatever a tool wrote there
@@ -150,12 +154,28 @@ func (s *Store) substitute(replicas []kafka.BrokerID) (_ kafka.BrokerID, found b
 			return candidate, true
 		}
 	}
-	for _, candidate := range slices.Concat(s.State.ShuttingDownIDs(), s.stopped) {
+	for _, candidate := range slices.Concat(s.State.ShuttingDownIDs(), s.stopped, absent()) {
 		if !slices.Contains(replicas, candidate) {
 			return candidate, true
 		}
 	}
 	return 0, false
+}
+
+// absentHosts returns the unregistered brokers that have replicas, as after a stop in an earlier term. The one with the
+// most comes first, since a retired broker has few left. An id may be mistyped if it is only in a partition that has
+// never had a leader, or in the target of a reassignment.
+func (s *Store) absentHosts() []kafka.BrokerID {
+	count := map[kafka.BrokerID]int{}
+	s.State.EachPartition(func(p *statemachine.Partition) {
+		for _, id := range p.Assignment.Replicas {
+			established := p.HasLeadership && !slices.Contains(p.Assignment.Adding, id)
+			if established && id >= 0 && id != s.Settings.ID && !s.State.Registered(id) {
+				count[id]++
+			}
+		}
+	})
+	return slices.SortedFunc(maps.Keys(count), func(a, b kafka.BrokerID) int { return cmp.Or(cmp.Compare(count[b], count[a]), cmp.Compare(a, b)) })
 }
 
 func (s *Store) reportDropped(t *statemachine.Topic, ps []*statemachine.Partition) {
