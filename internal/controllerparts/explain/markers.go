@@ -7,11 +7,12 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/problem"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // Markers reports which of the sorted markers are refused or wait, and which have been taken away too late.
-func (x *Explainer) Markers(names []string, deletionEnabled bool) {
+func (x *Explainer) Markers(names []string, deletionEnabled bool, forbiddenBy []kafka.BrokerID) {
 	const fewMarkers = 16 // a suggestion costs a pass over all topics
 	for _, name := range names {
 		path := zkpaths.DeleteTopicPath(name)
@@ -31,12 +32,22 @@ func (x *Explainer) Markers(names []string, deletionEnabled bool) {
 		case !known:
 			refuse("there is no such topic", checkName)
 		case !deletionEnabled && !x.state.Queued(name):
-			refuse("delete.topic.enable is false", "set delete.topic.enable=true, restart, and create the marker again")
+			reason, remedy := DeletionDisabled(forbiddenBy)
+			refuse(reason, remedy+", and create the marker again")
 		}
 	}
 	for _, name := range x.state.QueuedTopics() {
 		x.missingMarker(name, names)
 	}
+}
+
+// DeletionDisabled says why no topic is deleted. forbiddenBy is empty if the setting is the controller's own.
+func DeletionDisabled(forbiddenBy []kafka.BrokerID) (reason, remedy string) {
+	if len(forbiddenBy) == 0 {
+		return "delete.topic.enable is false", "set delete.topic.enable=true, restart"
+	}
+	return "delete.topic.enable is false on " + humanize.Brokers(forbiddenBy),
+		"restart each such broker with delete.topic.enable=true, or replace this controller if the broker is retired"
 }
 
 const checkName = "create the marker again with the right name"

@@ -13,7 +13,7 @@ func TestWhichMarkersAreRefusedOrWait(t *testing.T) {
 		f.expect("/brokers/topics/orders ignored")
 	}
 
-	try(t, func(f *fixture) { f.Markers([]string{"orders"}, true) }, []situation{
+	try(t, func(f *fixture) { f.Markers([]string{"orders"}, true, nil) }, []situation{
 		{"the topic exists", exists, nil},
 		{"no such topic", func(*fixture) {},
 			rows("deletion of orders refused: there is no such topic … right name … !nearest … path=" + marker + " topic=orders")},
@@ -25,14 +25,14 @@ func TestWhichMarkersAreRefusedOrWait(t *testing.T) {
 		}, nil},
 		{"the marker has waited, and the topic is gone", func(f *fixture) {
 			unreadable(f)
-			f.Markers([]string{"orders"}, true)
+			f.Markers([]string{"orders"}, true, nil)
 			f.expect(marker + " waits")
 			f.damage.Forget("/brokers/topics/orders")
 			f.expect("/brokers/topics/orders is no longer ignored")
 		}, nil},
 	})
 
-	try(t, func(f *fixture) { f.Markers([]string{"orders"}, false) }, []situation{
+	try(t, func(f *fixture) { f.Markers([]string{"orders"}, false, nil) }, []situation{
 		{"deletion is off", exists, rows("deletion of orders refused: delete.topic.enable is false … delete.topic.enable=true")},
 		{"deletion is off, but has begun", func(f *fixture) {
 			exists(f)
@@ -46,7 +46,7 @@ func TestManyMarkersGetNoSuggestions(t *testing.T) {
 	for markers, want := range map[int]string{16: "nearest topic is orders", 17: "!nearest"} {
 		f := newFixture(t)
 		f.led("orders", 0, 1)
-		f.Markers(slices.Repeat([]string{"order"}, markers), true)
+		f.Markers(slices.Repeat([]string{"order"}, markers), true, nil)
 		f.expect(slices.Repeat(rows("deletion of order refused: there is no such topic … right name … "+want), markers)...)
 	}
 }
@@ -59,12 +59,12 @@ func TestRemovedMarkerIsReportedUntilItIsBackOrTheTopicIsGone(t *testing.T) {
 		f.state.Queue(topic)
 	}
 	for _, end := range []func(){
-		func() { f.Markers([]string{"a", "b"}, true) },
+		func() { f.Markers([]string{"a", "b"}, true, nil) },
 		func() { f.state.ForgetTopic("b") },
 	} {
-		f.Markers([]string{"a"}, true)
+		f.Markers([]string{"a"}, true, nil)
 		f.expect(removal + " ignored … cannot be canceled … create the marker again … path=/admin/delete_topics/b topic=b")
-		f.Markers([]string{"a"}, true)
+		f.Markers([]string{"a"}, true, nil)
 		f.expect()
 		end()
 		f.expect(removal + " is no longer ignored")

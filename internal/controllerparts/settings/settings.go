@@ -24,18 +24,19 @@ type Settings struct {
 	UnsafeReassignments bool
 
 	// A Clearance replaces these.
-	Version            kafka.ProtocolVersion
-	UncleanElection    bool
-	DeleteTopics       bool
-	AutoRebalance      bool
-	ImbalancePercent   int
-	ImbalanceCheck     time.Duration
-	DefaultPartitions  int32
-	DefaultReplication int16
-	TieredStorage      bool
-	BrokerFiles        []BrokerFile
-	HoldDeletions      bool
-	AwaitsFirstAnswer  bool // no broker has reported its settings, and one may yet
+	Version             kafka.ProtocolVersion
+	UncleanElection     bool
+	DeleteTopics        bool
+	DeletionForbiddenBy []kafka.BrokerID
+	AutoRebalance       bool
+	ImbalancePercent    int
+	ImbalanceCheck      time.Duration
+	DefaultPartitions   int32
+	DefaultReplication  int16
+	TieredStorage       bool
+	BrokerFiles         []BrokerFile
+	HoldDeletions       bool
+	AwaitsFirstAnswer   bool // no broker has reported its settings, and one may yet
 
 	// SetTap wraps these. Only then do the two clocks differ.
 	Now       func() time.Time // for deadlines

@@ -2,6 +2,7 @@ package dedicated
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,13 +38,15 @@ type adoption struct {
 	heard      bool // a broker has reported its settings, or none will
 	sawProcess bool // a registration was not written by hand
 
+	objectors map[kafka.BrokerID]brokerFacts // see updateDeletion
+
 	files      map[kafka.BrokerID]settings.BrokerFile // see updateFiles
 	wasUnclean bool                                   // see reportUnclean
 }
 
 func newAdoption(o controller.Options, given map[string]string, say func(string, logrus.Level, string, string)) adoption {
 	return adoption{given: given, say: say, chosen: clearanceOf(o), adopted: map[string]string{},
-		files: map[kafka.BrokerID]settings.BrokerFile{}}
+		objectors: map[kafka.BrokerID]brokerFacts{}, files: map[kafka.BrokerID]settings.BrokerFile{}}
 }
 
 func clearanceOf(o controller.Options) controller.Clearance {
@@ -57,7 +60,7 @@ func (a *adoption) update(brokers []brokerFacts) {
 	a.defaults = nil
 	c := &a.chosen
 	choose(a, brokers, versionKey, &c.Version, kafka.ParseProtocolVersion)
-	choose(a, brokers, deletionKey, &c.DeleteTopics, parseSwitch)
+	a.updateDeletion(brokers)
 	a.updateHold(brokers)
 	choose(a, brokers, setting.UncleanKey, &c.UncleanElection, parseSwitch)
 	a.updateFiles(brokers)
@@ -90,6 +93,27 @@ func (a *adoption) knows(key string) bool {
 	_, given := a.given[key]
 	return given || a.adopted[key] != ""
 }
+
+// updateDeletion lets a broker's false count until it reports again, or a restart of that broker would allow deletions.
+func (a *adoption) updateDeletion(brokers []brokerFacts) {
+	for _, b := range brokers {
+		switch allows, known := kafka.ParseBool(b.settings[deletionKey]); {
+		case known && allows:
+			delete(a.objectors, b.ID)
+		case known:
+			a.objectors[b.ID] = b
+		}
+	}
+	ids := slices.Sorted(maps.Keys(a.objectors))
+	objectors := slicesx.Map(ids, func(id kafka.BrokerID) brokerFacts { return a.objectors[id] })
+	choose(a, slices.Concat(brokers, objectors), deletionKey, &a.chosen.DeleteTopics, parseSwitch)
+	if _, given := a.given[deletionKey]; !given {
+		a.chosen.DeletionForbiddenBy = ids
+	}
+}
+
+// endTerm forgets the brokers that have stopped. One that has been retired would otherwise forbid deletions for good.
+func (a *adoption) endTerm() { clear(a.objectors) }
 
 // updateHold holds deletions until their setting is known. No guess is safe: true deletes topics that the brokers
 // protect, and false removes the markers, which brings a half-deleted topic back. The default applies only if all

@@ -1,8 +1,11 @@
 package nodes
 
 import (
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
@@ -103,5 +106,68 @@ func TestHoldOfDeletionsHoldsNoReassignment(t *testing.T) {
 		r.untilReady(c, 2)
 		r.write(zkpaths.Create, zkpaths.ReassignPartitions, `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}`)
 		r.until("broker 2 leads t", func() bool { return r.leaderOfT() == 2 })
+	})
+}
+
+// withStoppedObjector has an active controller, and the topic t on broker 1. Only broker 2 forbids deletions, and has stopped.
+func withStoppedObjector(t *testing.T, test func(r runRig, c runningController)) {
+	withRunRig(t, func(r runRig) {
+		r.startBroker(1, "3.9", brokerport.Settings{deletionKey: "true"})
+		stop := r.startBroker(2, "3.9", brokerport.Settings{deletionKey: "false"})
+		c := r.startController(900)
+		r.untilReady(c, 2)
+		r.untilLogged("adopting false from broker 2")
+		stop()
+		r.untilReady(c, 1)
+		time.Sleep(3 * probeInterval)
+		r.markNewTopic(onBroker1)
+		r.wantTopicLater("while broker 2 is down", true, false)
+		test(r, c)
+	})
+}
+
+func TestRefusedDeletionNamesTheStoppedBroker(t *testing.T) {
+	withStoppedObjector(t, func(r runRig, c runningController) {
+		const why = "delete.topic.enable is false on broker 2"
+		r.loggedOnce("deletion refused", why)
+		resp := must(r.send(c, &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 60_000, TopicNames: []string{"t"}}))
+		row := resp.(*kmsg.DeleteTopicsResponse).Topics[0]
+		if kafka.ErrorCode(row.ErrorCode) != kafka.TopicDeletionDisabled || !strings.Contains(*row.ErrorMessage, why) {
+			t.Errorf("DeleteTopics: %v, %s", kafka.ErrorCode(row.ErrorCode), *row.ErrorMessage)
+		}
+	})
+}
+
+func TestStoppedBrokerDoesNotForbidDeletionsForGood(t *testing.T) {
+	for name, release := range map[string]func(runRig, runningController){
+		"it reports true": func(r runRig, _ runningController) { r.startBroker(2, "3.9", brokerport.Settings{deletionKey: "true"}) },
+		"the term ends":   func(r runRig, _ runningController) { r.write(zkpaths.Delete, zkpaths.Controller, "") },
+		"run is replaced": func(r runRig, _ runningController) {
+			r.startController(901, takingOver)
+			r.untilHolder(901)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStoppedObjector(t, func(r runRig, c runningController) {
+				release(r, c)
+				time.Sleep(3 * probeInterval)
+				r.write(zkpaths.Create, zkpaths.DeleteTopicPath("t"), "")
+				r.wantTopicLater("afterwards", false, false)
+			})
+		})
+	}
+}
+
+func TestGivenKeyOverridesAStoppedBroker(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		r.startBroker(1, "3.9", brokerport.Settings{deletionKey: "true"})
+		stop := r.startBroker(2, "3.9", brokerport.Settings{deletionKey: "false"})
+		c := r.startController(900, func(o *controllernode.ControllerOptions) { o.Settings = brokerport.Settings{deletionKey: "true"} })
+		r.untilReady(c, 2)
+		r.untilLogged(deletionKey + " is true here")
+		stop()
+		r.untilReady(c, 1)
+		r.markNewTopic(onBroker1)
+		r.wantTopicLater("with the key", false, false)
 	})
 }
