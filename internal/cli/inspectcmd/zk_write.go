@@ -45,7 +45,7 @@ func (z *zkTool) deleteCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete PATH", Short: "Delete a node", Aliases: []string{"rm"},
 		Long:    `Shows a node and deletes it, unless it has changed in the meantime. Nodes that registered brokers rely on are refused.`,
-		Example: "  # Elect a new controller. Under run, start another instance with --take-over instead.\n  zkcontroller zk delete /controller",
+		Example: "  # Elect a new controller. Under run, use run --take-over instead.\n  zkcontroller zk delete /controller",
 	}
 	w := z.writeFlags(cmd, zkpaths.Delete)
 	cmd.Flags().BoolVarP(&w.request.Recursive, "recursive", "R", false, "also delete everything below it")
