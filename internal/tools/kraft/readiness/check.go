@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/phase"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
@@ -42,7 +43,13 @@ type Report struct {
 	finalizing bool   // a controller's file asks whether it may
 	sawBrokers bool   // some broker's settings, from its file or its answer
 
-	noneAnswered bool // brokers are registered, and none could be asked
+	noneAnswered     bool // brokers are registered, and none could be asked
+	settingsWithheld bool // brokers have answered, but neither they nor a file gave their settings
+}
+
+// LacksBrokerSettings reports whether the brokers were asked, and neither an answer nor a file gave their settings.
+func (r *Report) LacksBrokerSettings() bool {
+	return !r.sawBrokers && (r.settingsWithheld || r.noneAnswered)
 }
 
 // Server says how a file was understood.
@@ -92,7 +99,7 @@ func Check(ctx context.Context, root zkmeta.Source, o Options) (*Report, error) 
 		health.Exit = report.Unreachable
 		return Unchecked(health), err
 	}
-	r := l.report(!o.ReachesBrokers && health.Answers.NoneAnswered() != nil)
+	r := l.report(health.Answers)
 	r.Gaps = l.gaps(health.NotChecked)
 	r.read = humanize.Counted(health.TopicsRead, "topic") + ", " + humanize.Counted(health.PartitionsRead, "partition") + ", " +
 		humanize.Counted(len(health.BrokersRead), "broker") + ", " + humanize.Counted(len(o.Files), "file")
@@ -111,7 +118,7 @@ func CheckFiles(ctx context.Context, files ...*File) ([]report.Finding, error) {
 	return l.findings, nil
 }
 
-func (l *look) report(noneAnswered bool) *Report {
+func (l *look) report(answers *brokermeta.Cluster) *Report {
 	r := &Report{Header: report.NewHeader("kraft-check", l.c), Phase: l.phase, Files: []Server{}, NotChecked: append([]Omission{}, l.omissions...)}
 	for _, f := range l.Files {
 		s := Server{Path: f.Path, Role: f.Role()}
@@ -123,8 +130,11 @@ func (l *look) report(noneAnswered bool) *Report {
 	r.Progress, r.finalizing = l.progress(), slices.ContainsFunc(l.Files, l.finalizes)
 	r.sawBrokers = slices.ContainsFunc(l.servers, func(f *File) bool { return f.Role() != Controller })
 	illness := l.illness()
-	r.Source, r.Complete, r.Ignored = l.Source.At(l.c.Zxid), len(l.unreadable) == 0 && !noneAnswered, len(l.ignored)
-	r.noneAnswered = noneAnswered
+	r.Source, r.Ignored = l.Source.At(l.c.Zxid), len(l.ignored)
+	r.noneAnswered = !l.ReachesBrokers && answers.NoneAnswered() != nil
+	anyAnswered := answers != nil && slices.ContainsFunc(answers.Brokers, func(b brokermeta.Broker) bool { return b.Err == nil })
+	r.settingsWithheld = anyAnswered && !r.sawBrokers && !r.Over
+	r.Complete = len(l.unreadable) == 0 && !r.noneAnswered && !r.settingsWithheld
 	r.Findings = append(r.Findings, l.findings...)
 	r.Conclude(l.FailOn)
 	if r.Findings = slices.Insert(r.Findings, 0, illness...); r.Has(l.FailOn) {

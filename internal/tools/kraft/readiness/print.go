@@ -77,6 +77,8 @@ func (r *Report) verdict(rehearse string) string {
 		return "ready: " + r.scope() + "rehearse it with " + report.Printable(rehearse)
 	case n[report.Error] == 0 && r.Exit != report.Findings && r.noneAnswered:
 		return "not ready: no broker could be asked"
+	case n[report.Error] == 0 && r.Exit != report.Findings && r.settingsWithheld:
+		return "not ready: no broker has described its settings; give --server-properties, or --command-config for a user with DescribeConfigs on the cluster"
 	case n[report.Error] == 0 && r.Exit != report.Findings:
 		return "not ready: the cluster could not be read in full"
 	}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -44,6 +45,39 @@ func TestAnswersStandInForFiles(t *testing.T) {
 	secured := broker(keyAuthorizer+"=kafka.security.authorizer.AclAuthorizer", "super.users=User:a")
 	o := asking(t, withFiles(t, controller(keyAuthorizer+"="+StandardAuthorizer, "super.users="+anonymous)), secured)
 	expectOmission(t, expect(t, g, o, ""), "authorizer", "brokers do not reveal super.users")
+}
+
+func TestWithheldSettingsLeaveTheCheckIncomplete(t *testing.T) {
+	denied := func(o Options) Options {
+		o.Ask = func(context.Context, *zkmeta.Cluster, brokermeta.Parts) *brokermeta.Cluster {
+			c := new(brokermeta.Cluster)
+			for id := range kafka.BrokerID(3) {
+				b := brokermeta.Broker{ID: id + 1}
+				b.Settings.Err = brokermeta.ErrNotAuthorized
+				c.Brokers = append(c.Brokers, b)
+			}
+			return c
+		}
+		return o
+	}
+	for name, c := range map[string]struct {
+		options Options
+		exit    report.Exit
+		verdict string
+	}{
+		"no file":             {denied(Options{}), report.Incomplete, "not ready: no broker has described its settings"},
+		"a controller's file": {denied(withFiles(t, controller())), report.Incomplete, "not ready: no broker has described its settings"},
+		"a broker's file":     {denied(withFiles(t, broker())), report.OK, "ready: as far as checked"},
+		"no broker is asked":  {Options{}, report.OK, "ready: as far as checked"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := check(t, krafttest.Base().Tree, c.options)
+			if r.Exit != c.exit || r.Ready != (c.exit == report.OK) {
+				t.Errorf("exit %s, ready %v", r.Exit, r.Ready)
+			}
+			expectVerdict(t, r, c.verdict)
+		})
+	}
 }
 
 func TestBrokersSayTheirMode(t *testing.T) {
