@@ -24,6 +24,9 @@ type FatalSetting struct {
 	Since, Before kafka.ProtocolVersion
 
 	Unquoted *UnquotedConfig // the znode, if the value is not a JSON string
+
+	// Brokers is set for a valid value that contradicts server.properties. It has those that are known to exit.
+	Brokers []kafka.BrokerID
 }
 
 // OfName reports whether the name of the znode is at fault, and none of its values.
@@ -79,6 +82,9 @@ func FatalSettingsAt(p string, config map[string]string) (all []FatalSetting) {
 // Affects reports whether a broker reads the setting. Each broker reads those of
 // all topics, also of the topics of which it has no replica, and decodes those of all brokers.
 func (s FatalSetting) Affects(id kafka.BrokerID) bool {
+	if s.Brokers != nil {
+		return slices.Contains(s.Brokers, id)
+	}
 	name, ofBroker := strings.CutPrefix(s.Path, zkpaths.ConfigBrokers+"/")
 	only, isID := zkpaths.ParseBrokerID(name)
 	return s.Unquoted != nil || !ofBroker || !isID || only == id

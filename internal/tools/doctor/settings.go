@@ -29,7 +29,8 @@ var keepingRecords = map[string]string{
 
 // findFatalSetting judges the strings of topics and brokers. In other configurations, it sees only the values that are not strings.
 func findFatalSetting(c *check) {
-	for _, bad := range groups(slices.Concat(c.cluster.FatalSettings(), c.otherUnquoted), func(s zkmeta.FatalSetting) string { return s.Path }) {
+	all := slices.Concat(c.cluster.FatalSettings(), c.answers.FatalSettings(c.cluster), c.otherUnquoted)
+	for _, bad := range groups(all, func(s zkmeta.FatalSetting) string { return s.Path }) {
 		path := bad[0].Path
 		if !c.holdsAt(path) {
 			continue
@@ -38,6 +39,9 @@ func findFatalSetting(c *check) {
 		who := "no Kafka broker will start again"
 		if id, ok := zkpaths.ParseBrokerID(strings.TrimPrefix(path, zkpaths.ConfigBrokers+"/")); ok && unquoted == nil {
 			who = humanize.Broker(id) + " will not start again"
+		}
+		if bad[0].Brokers != nil { // it is the only one, since it comes after the znode's other settings
+			who = humanize.Brokers(bad[0].Brokers) + " will not start again"
 		}
 		if !slices.ContainsFunc(bad, c.cluster.SurelyStops) {
 			who = "depending on the release, " + who
@@ -77,6 +81,15 @@ func (c *check) repairSettings(d draft, config *zkmeta.Value[map[string]string],
 	if bad[0].OfName() {
 		d.remedy("", first+"print the node and delete it; no broker has used its settings", c.command("zk", "get", d.About), c.delete(d.About, config.Stat))
 		return
+	}
+	// Without the key, a topic gives up its remote records. It has none if no broker has tiered storage.
+	if lacking := bad[len(bad)-1].Brokers; lacking != nil && len(kafka.Without(c.eligible.BrokerIDs(), lacking)) > 0 {
+		if len(bad) == 1 {
+			d.remedy("", first+"set up tiered storage in the server.properties of "+humanize.Brokers(lacking)+
+				"; take out "+kafka.RemoteStorage+" instead only if no broker has tiered storage, since the topic would LOSE its remote records")
+			return
+		}
+		bad = bad[:len(bad)-1] // the next run reports it alone
 	}
 	byHand := func(more string) {
 		d.remedy("", first+`print the payload, correct it, and write it back with "zk set"`+more+NotAppliedCaution(d.About),

@@ -339,3 +339,12 @@ func TestFileOfABrokerThatIsDown(t *testing.T) {
 	wantUnclean("a dynamic value hides the file", Failover{}, append(waiting, unclean("12", "true"))...)
 	wantUnclean("the controller is a broker", Failover{}, offline...)
 }
+
+func TestRestartWithoutTieredStorage(t *testing.T) {
+	const system = "remote.log.storage.system.enable"
+	tiered := given(configured("topics/log", kafka.RemoteStorage, "true"))
+	o := asked(static(system, "true", 11, 12, 13), static(system, "false", 14))
+	found(t, run(t, tiered, Restart{ids{14}}, o), "error would-not-start /config/topics/log: "+system) // it has no replica of the topic
+	answers(t, run(t, tiered, Restart{ids{12}}, o), "safe: ")
+	answers(t, run(t, given(), Restart{ids{14}}, o), "safe: ")
+}

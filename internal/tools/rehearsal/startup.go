@@ -13,7 +13,7 @@ func (r *rehearsal) checkStartup(ids []kafka.BrokerID) (failing []kafka.BrokerID
 	const name = "would-not-start"
 	remedy := "correct the znode first; " + r.askDoctor()
 	others, _ := r.cluster.ReadOtherUnquoted(r.ctx, r.tree) // fails only if interrupted
-	for _, s := range slices.Concat(r.cluster.FatalSettings(), others) {
+	for _, s := range slices.Concat(r.cluster.FatalSettings(), r.answers.FatalSettings(r.cluster), others) {
 		for _, id := range ids {
 			certain, possible := r.cluster.SurelyStops(s), true
 			if b := r.answers.Broker(id); b != nil && b.Release != (kafka.ProtocolVersion{}) {
