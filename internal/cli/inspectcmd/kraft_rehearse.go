@@ -18,6 +18,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
 	"github.com/zkcontroller/zkcontroller/internal/cli/cmdutil"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tools/doctor"
@@ -40,8 +41,12 @@ func kraftRehearseCommand() *cobra.Command {
 migrate the copy. The later stages change topics and users through KRaft,
 restart the controller, and roll back. The exit code is 0 if all of that works.
 
-It needs Java 11 or later, but no broker. The cluster is only read, and the copy
-has loopback addresses and made-up secrets in place of the real ones.`,
+Without --server-properties or --snapshot, the check asks the brokers for their
+settings, and the exit code is 5 if none describes them. On a secured cluster,
+give the files.
+
+It needs Java 11 or later. The cluster is only read, and the copy has loopback
+addresses and made-up secrets in place of the real ones.`,
 		Example: `  zkcontroller kraft rehearse --kafka /opt/kafka --zookeeper localhost:2181
   zkcontroller kraft rehearse --kafka /opt/kafka --snapshot zookeeper-data/ \
     --controller-properties controller.properties --anyway --keep trial`,
@@ -79,6 +84,11 @@ func (k *kraftRehearsal) run(cmd *cobra.Command, _ []string) (err error) {
 	if i := slices.IndexFunc(o.Files, isControllerFile); i >= 0 {
 		k.trial.Controller = o.Files[i].Keys
 	}
+	if !cmd.Flags().Changed("snapshot") && !slices.ContainsFunc(o.Files, isBrokerFile) {
+		// Only their settings show a protocol version that cannot migrate.
+		k.brokers = &brokermeta.Client{Probe: true, SkipByHand: true, Timeout: min(k.from.Timeout, time.Minute) / 5}
+		o.Ask = k.brokers.Ask
+	}
 	defer holdSignals(cmd)()
 	ctx, cancel := context.WithDeadline(cmd.Context(), deadline)
 	defer cancel()
@@ -99,6 +109,8 @@ func (k *kraftRehearsal) run(cmd *cobra.Command, _ []string) (err error) {
 		return r.Print(w, style)
 	})
 }
+
+func isBrokerFile(f *readiness.File) bool { return !isControllerFile(f) }
 
 // read lets t read the cluster, and closes the session. If that fails, it prints the report.
 func (k *kraftRehearsal) read(cmd *cobra.Command, t *rehearsal.Trial, o readiness.Options) error {

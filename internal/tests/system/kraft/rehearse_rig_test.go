@@ -36,8 +36,18 @@ type rehearsalRig struct {
 	text   string // all output so far, except JSON
 }
 
-// newRehearsal prepares the command. A last argument --keep gets a folder.
+// newRehearsal prepares the command for a tree whose brokers do not run. It gives a broker's file, so that none is asked.
 func newRehearsal(t testing.TB, args ...string) *rehearsalRig {
+	t.Helper()
+	if i := slices.Index(args, "--zookeeper"); i >= 0 {
+		file := testenv.PropertiesFile(t, "broker.id=1 inter.broker.protocol.version=3.9 zookeeper.connect="+args[i+1])
+		args = append([]string{"--server-properties", file}, args...)
+	}
+	return newBareRehearsal(t, args...)
+}
+
+// newBareRehearsal prepares the command. A last argument --keep gets a folder.
+func newBareRehearsal(t testing.TB, args ...string) *rehearsalRig {
 	t.Helper()
 	jars := testenv.KafkaJars(t, "3.9.1")
 	r := &rehearsalRig{t: t, tmp: t.TempDir()}

@@ -17,10 +17,12 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/snapshot"
 	"github.com/zkcontroller/zkcontroller/internal/node/kraftprocess"
 	"github.com/zkcontroller/zkcontroller/internal/tests/krafttest"
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 	"github.com/zkcontroller/zkcontroller/zkserver"
+	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
 var rehearsalSteps = strings.Fields("check copy start register migrate compare change failover back")
@@ -79,6 +81,24 @@ func TestRehearseBaseTree(t *testing.T) {
 	t.Run("M-061", func(t *testing.T) {
 		r.t = t
 		r.hides(append(addresses, zk)...)
+	})
+}
+
+func TestRehearseAsksTheBrokersWithoutFiles(t *testing.T) {
+	t.Run("an old protocol version", func(t *testing.T) {
+		c := zktest.StartCluster(t, zktest.Release("3.3"), zktest.Brokers(1))
+		newBareRehearsal(t, "--zookeeper", c.ZooKeeper.Connect(), "--until", "copy").start().finish(1).says("3.3", "not ready: ")
+	})
+	t.Run("a healthy cluster", func(t *testing.T) {
+		c := zktest.StartCluster(t, zktest.Release("3.9"), zktest.Brokers(1))
+		newBareRehearsal(t, "--zookeeper", c.ZooKeeper.Connect(), "--until", "copy").start().finish(0).says("it would migrate")
+	})
+	t.Run("no broker answers", func(t *testing.T) {
+		tree := krafttest.Base()
+		for id := range kafka.BrokerID(3) {
+			krafttest.Listen(tree, id+1, int32(testenv.FreePort(t)))
+		}
+		newBareRehearsal(t, "--zookeeper", treetest.Serve(t, tree.Tree), "--until", "copy").start().finish(5).says("no verdict", "--server-properties")
 	})
 }
 

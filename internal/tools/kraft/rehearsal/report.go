@@ -24,6 +24,8 @@ import (
 //   - 2 for either of those two if a disk is full, a port is in use or a jar is missing.
 //   - 3 for timed-out.
 //   - 5 for unknown-record, and for rehearsal-failed if znodes could not be read.
+//
+// It is also 5 if the brokers were asked, and none has described its settings.
 type Report struct {
 	report.Header
 	Kafka       string                                `json:"kafka"`
@@ -39,6 +41,8 @@ type Report struct {
 	Heap        int64                                 `json:"heap"`      // the limit, in bytes
 	HeapPeak    int64                                 `json:"heap_peak"` // the most bytes in use after a garbage collection
 	Log         string                                `json:"log,omitempty"`
+
+	lacksBrokerSettings bool // the brokers were asked in vain
 }
 
 // Step is a step that was begun.
@@ -95,6 +99,7 @@ func (t *Trial) Unread(h report.Header) *Report {
 func (r *Report) adopt(checked *readiness.Report) {
 	r.Source, r.Controller, r.Complete, r.Ignored = checked.Source, checked.Controller, checked.Complete, checked.Ignored
 	r.Findings, r.NotChecked = append(r.Findings, checked.Findings...), append(r.NotChecked, checked.NotChecked...)
+	r.lacksBrokerSettings = checked.LacksBrokerSettings()
 	if checked.Exit == report.NotACluster {
 		r.Exit = checked.Exit
 	}
@@ -187,6 +192,8 @@ func (r *Report) verdict() string {
 		return "it would migrate; the steps after " + last.Step + " were left out"
 	case r.Exit == report.OK:
 		return "it would migrate (times are this machine's; the brokers, disks and network took no part)"
+	case r.Exit == report.Incomplete && r.lacksBrokerSettings:
+		return "no verdict: no broker has described its settings, which can rule out a migration; give the brokers' files with --server-properties"
 	case r.Exit != report.Findings || r.Failure != nil && r.Failure.unfinished:
 		return "no verdict: the rehearsal is incomplete"
 	case r.Failure != nil:
