@@ -23,6 +23,7 @@ So does a change that is meant to destroy records; its answer is "destructive".
 On a live cluster it asks the brokers whether they run, and for their static
 settings and failed log directories. The exit code is 5 if none can be asked,
 or if an ISR would shrink and they do not describe its min.insync.replicas.
+It is also 5 if a stopped broker that is wiped may have the last copy of a log.
 With --probe=false or --snapshot, give their server.properties with --config.
 The report lists the values that it assumed.`,
 		Example: `  zkcontroller rehearse stop 3 --zookeeper localhost:2181

@@ -14,7 +14,7 @@ import (
 func askedParts(change Change, opts Options) brokermeta.Parts {
 	parts := brokermeta.Settings | brokermeta.LogDirs | brokermeta.Topics | brokermeta.LeaderlessLogs | brokermeta.Addresses
 	if _, wipes := change.(Wipe); wipes {
-		parts |= brokermeta.ControllerListeners
+		parts |= brokermeta.ControllerListeners | brokermeta.OlderRecords
 	}
 	if opts.ReadAgain != nil {
 		parts |= views.Parts

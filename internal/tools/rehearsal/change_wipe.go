@@ -51,6 +51,7 @@ func (c Wipe) rehearse(r *rehearsal) {
 			r.erased(p, ids, up)
 		}
 	}
+	r.checkEmptyLeaders(ids)
 }
 
 // couldLeadAtOnce reports whether p was read without a live leader, and with one of

@@ -60,6 +60,9 @@ type Options struct {
 	// while a difference lasts.
 	ReadAgain func(context.Context) (*zkmeta.Tree, error)
 
+	// LastBrokerChange is the result of doctor.LastBrokerChange for the live cluster. Only a Wipe needs it.
+	LastBrokerChange int64
+
 	// DualWrite says that a KRaft controller was seen writing to the tree.
 	DualWrite bool
 

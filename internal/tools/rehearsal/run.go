@@ -27,6 +27,8 @@ type rehearsal struct {
 	viewsFinding *report.Finding        // set if the brokers and the znodes differ
 	vetoed       []kafka.TopicPartition // see inferVeto
 
+	mayEraseLastCopy bool // see checkEmptyLeaders
+
 	loop
 	fleet
 	observer

@@ -45,7 +45,7 @@ func (r *rehearsal) incompleteAnswer() string {
 		return "possible as far as the znodes show"
 	case !r.report.Complete:
 		return "possible as far as the znodes could be read"
-	case r.minISRWithheld():
+	case r.minISRWithheld(), r.mayEraseLastCopy:
 		return "possible"
 	}
 	return ""
@@ -67,6 +67,9 @@ func (r *rehearsal) limit(format string, args ...any) {
 func (r *rehearsal) provisos() (all []string) {
 	if r.report.Controller == nil {
 		all = append(all, "a controller is elected first")
+	}
+	if r.mayEraseLastCopy {
+		all = append(all, "no leader has come back with an empty disk")
 	}
 	if r.smallestGuessedISR == 1 {
 		all = append(all, minISRKey+" is 1 (see --config)")
