@@ -1,6 +1,7 @@
 package remedies
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -16,6 +17,8 @@ var droppedPartitions = []trouble{
 		s.editTopic(func(t *zkpaths.Topic) { t.Partitions = t.Partitions[:1] })
 		s.remove(zkpaths.Controller)
 	}},
+	{name: "all brokers have forgotten that partition", findings: "state-without-partition", facts: "had partition 1", probe: true, last: true,
+		cause: scene.dropAndRestart},
 	{name: "an edit has dropped the first partition", findings: "state-without-partition partition-0-missing", probe: true, last: true, cause: func(s scene) {
 		s.editTopic(func(t *zkpaths.Topic) { t.Partitions = t.Partitions[1:] })
 	}},
@@ -23,6 +26,32 @@ var droppedPartitions = []trouble{
 		probe: true, last: true, cause: func(s scene) {
 			s.put(s.path(), `{"version":1,"partitions":{"0":[`+s.list("a", ",")+`],"1":[`+s.list("b", ",")+`]}}`)
 		}},
+}
+
+// dropAndRestart leaves only the state znode and the folders of partition 1.
+func (s scene) dropAndRestart() {
+	s.editTopic(func(t *zkpaths.Topic) { t.Partitions = t.Partitions[:1] })
+	s.remove(zkpaths.Controller)
+	s.settle()
+	for _, id := range s.live() {
+		s.restart(id)
+		s.settle()
+	}
+}
+
+// The leader of t1-1 would come back empty, and its follower would truncate the last copy.
+func TestForgottenPartitionIsNotPutBackOnAnEmptyDisk(t *testing.T) {
+	onScene(t, kafka.V3_9IV0, "ab,ca", func(s scene) {
+		s.dropAndRestart()
+		s.says("doctor", 0, `topic t1 had partition 1.* zk set /brokers/topics/t1 `)
+		s.kill(s.id('c'))
+		s.wipe(s.id('c'))
+		s.start(s.id('c'))
+		s.settle()
+		if text := s.says("doctor --all", 0, `had partition 1: Keep the node.* ISR of t1-1 .* ERASE`); strings.Contains(text, "zk set") {
+			t.Error(text)
+		}
+	})
 }
 
 // A partition that the controller has forgotten keeps working until its leader stops.

@@ -91,6 +91,7 @@ var conditions = []phrase[func(*trial, alternative) bool]{
 	{"^" + networkWorks, func(c *trial, _ alternative) bool { return c.networkChecked }},
 	{`^the controller logs CLUSTER_AUTHORIZATION_FAILED$`, func(c *trial, _ alternative) bool { return c.controllerHangs() }},
 	{`^topic \S+ never had partition 7$`, func(*trial, alternative) bool { return true }},
+	{`^topic \S+ never had partition 1$`, func(*trial, alternative) bool { return false }},
 	{`^the brokers can be reached from here$`, func(c *trial, _ alternative) bool { return !c.unreached }},
 	{`^(no KRaft controller is running|the longest replica lists are right|the new list is right|that is not intended|the assignment is right|the topic was deleted on purpose|the replica list was overwritten by mistake|no "reassign execute" is running)$`, func(*trial, alternative) bool { return true }},
 }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
@@ -32,8 +33,82 @@ func (c *check) deleteStrayStates(t *zkmeta.Topic) {
 	if paths == nil {
 		return
 	}
-	c.addAll(paths, "topic %s has no such partition; one that is added later would inherit this state", t.Name).
-		remedyIf(neverHad(t, t.Strays), "delete the node; the leader and ISR in it are lost", c.deleteAll(paths, "-R")...)
+	d := c.addAll(paths, "topic %s has no such partition; one that is added later would inherit this state", t.Name)
+	c.offerAssignment(d, t)
+	d.remedyIf(neverHad(t, t.Strays), "delete the node; the leader and ISR in it are lost", c.deleteAll(paths, "-R")...)
+}
+
+// offerAssignment adds the remedy for partitions that were dropped before all brokers restarted. Their replica lists
+// are gone, so it takes the ISR and the brokers that have a folder.
+func (c *check) offerAssignment(d draft, t *zkmeta.Topic) {
+	if !c.hasViews() { // the brokers may still know the lists, and the plan says to ask them
+		return
+	}
+	var numbers []string
+	var doubtful []kafka.TopicPartition
+	payload, anyCopy := t.Payload, len(c.unlisted()) > 0
+	payload.Partitions = slices.Clone(payload.Partitions)
+	// A topic's partitions have no gaps, so a state beyond one is left over.
+	for n := int32(len(t.Partitions)); slices.Contains(t.Strays, humanize.Number(n)); n++ {
+		tp := kafka.TopicPartition{Topic: t.Name, Partition: n}
+		state, sizes := c.strayState(tp), c.straySizes()[tp]
+		anyCopy = anyCopy || len(sizes) > 0
+		if !isrHasRecords(state, sizes) {
+			doubtful = append(doubtful, tp)
+		}
+		replicas := slicesx.Distinct(slices.Concat(ids{state.Leader}, state.ISR, slices.Sorted(maps.Keys(sizes))))
+		replicas = kafka.Without(replicas, ids{kafka.NoLeader})
+		payload.Partitions = append(payload.Partitions, zkpaths.PartitionAssignment{Partition: n, ReplicaAssignment: kafka.ReplicaAssignment{Replicas: replicas}})
+		numbers = append(numbers, humanize.Number(n))
+	}
+	if numbers == nil || !anyCopy {
+		return
+	}
+	had := "topic " + t.Name + " had partition " + numbers[0]
+	if len(numbers) > 1 {
+		had = "topic " + t.Name + " had the partitions " + humanize.List(numbers)
+	}
+	if doubtful != nil {
+		d.remedy(had, "keep the node, and write the assignment back only once each member of the ISR of "+humanize.List(doubtful)+
+			" runs with its records, since an empty leader would ERASE the other copies; doctor then prints the command")
+		return
+	}
+	d.remedy(had, "write the assignment back and elect a new controller; the lists have the ISR and the brokers with a folder, so reassign afterward if one is too short",
+		c.setTopic(t, payload), c.newElection()).thenRerun()
+}
+
+// isrHasRecords reports whether every broker that a state would let lead has a folder, with records if any folder has some.
+func isrHasRecords(state kafka.Leadership, sizes map[kafka.BrokerID]int64) bool {
+	leaderInSync := state.Leader == kafka.NoLeader || slices.Contains(state.ISR, state.Leader)
+	if len(state.ISR) == 0 || !leaderInSync {
+		return false
+	}
+	used := slices.ContainsFunc(slices.Collect(maps.Values(sizes)), func(size int64) bool { return size != 0 })
+	return !slices.ContainsFunc(state.ISR, func(id kafka.BrokerID) bool {
+		size, hasFolder := sizes[id]
+		emptied := used && size == 0
+		return !hasFolder || emptied
+	})
+}
+
+// straySizes returns the sizes of the brokers' folders of the partitions that no assignment has.
+func (c *check) straySizes() map[kafka.TopicPartition]map[kafka.BrokerID]int64 {
+	if c.unassigned != nil {
+		return c.unassigned
+	}
+	c.unassigned = map[kafka.TopicPartition]map[kafka.BrokerID]int64{}
+	for _, b := range c.asked() {
+		for _, r := range b.Replicas() {
+			if r.Future || c.cluster.Partition(r.TopicPartition) != nil {
+				continue
+			}
+			if c.unassigned[r.TopicPartition] == nil {
+				c.unassigned[r.TopicPartition] = map[kafka.BrokerID]int64{}
+			}
+			c.unassigned[r.TopicPartition][b.ID] = r.Size
+		}
+	}
+	return c.unassigned
 }
 
 // hasViews reports whether any broker has said which partitions it knows.
