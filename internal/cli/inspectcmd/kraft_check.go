@@ -35,9 +35,8 @@ secrets. The exit code is 1 if a finding is at least as severe as --fail-on.
 "zkcontroller help findings" lists all findings.
 
 It also asks the brokers, unless you give --probe=false. Their settings stand in
-for files that you do not give, except for secrets and super.users. The exit code
-is 5 if no broker can be asked, or if neither a file nor an answer has their
-settings.
+for files that you do not give, except for secrets and super.users. If no broker
+can be asked, or neither files nor answers have settings, the exit code is 5.
 
 Run it before each step, with the files of that step. For a controller's file
 without zookeeper.*, the last line says whether you may finalize the migration.

@@ -41,9 +41,8 @@ func kraftRehearseCommand() *cobra.Command {
 migrate the copy. The later stages change topics and users through KRaft,
 restart the controller, and roll back. The exit code is 0 if all of that works.
 
-Without --server-properties or --snapshot, the check asks the brokers for their
-settings, and the exit code is 5 if none describes them. On a secured cluster,
-give the files.
+Without --server-properties, it asks live brokers for their settings, and exits
+with 5 if none describes them. On a secured cluster, give the files.
 
 It needs Java 11 or later. The cluster is only read, and the copy has loopback
 addresses and made-up secrets in place of the real ones.`,
