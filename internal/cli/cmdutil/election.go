@@ -55,7 +55,7 @@ func ReadElection(cmd *cobra.Command) (s clusteradmin.Selection, err error) {
 			s.Partitions = append(s.Partitions, tp)
 			continue
 		}
-		n, err := strconv.ParseInt(strings.TrimSpace(word), 0, 32)
+		n, err := strconv.ParseInt(strings.TrimSpace(word), 10, 32)
 		if err != nil || n < 0 || len(s.Topics) == 0 {
 			return s, UsageError("--partition %q: give a partition such as orders-0, or --topic and a number from 0", word)
 		}

@@ -39,30 +39,6 @@ func (v *formatValue) Set(s string) error {
 	return nil
 }
 
-// NumberFlag adds an integer flag that rejects values outside the range of T.
-func NumberFlag[T int16 | int32 | int64](f *pflag.FlagSet, name string, value T, usage string) *T {
-	v := &numberValue[T]{value}
-	f.Var(v, name, usage)
-	return &v.n
-}
-
-type numberValue[T int16 | int32 | int64] struct{ n T }
-
-func (v *numberValue[T]) String() string { return fmt.Sprint(v.n) }
-func (v *numberValue[T]) Type() string   { return "int" }
-
-func (v *numberValue[T]) Set(s string) error {
-	n, err := strconv.ParseInt(strings.TrimSpace(s), 0, 64)
-	switch {
-	case errors.Is(err, strconv.ErrSyntax):
-		return errors.New("give a whole number, in digits only")
-	case err != nil, int64(T(n)) != n:
-		return errors.New("the number is too large")
-	}
-	v.n = T(n)
-	return nil
-}
-
 // ParseRows parses a replica assignment such as 1:2:3,2:3:1. It returns nil for "".
 func ParseRows(s string) ([][]kafka.BrokerID, error) {
 	if s == "" {

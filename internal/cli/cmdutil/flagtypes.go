@@ -1,6 +1,8 @@
 package cmdutil
 
 import (
+	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -8,7 +10,60 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/parse"
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 )
+
+type integer interface{ int | int16 | int32 | int64 }
+
+// NumberFlag adds a flag for a decimal integer in the range of T. Use it instead of pflag's, which read 010 as 8.
+func NumberFlag[T integer](f *pflag.FlagSet, name string, value T, usage string) *T {
+	NumberVar(f, &value, name, value, usage)
+	return &value
+}
+
+// NumberVar is like NumberFlag, and stores the value in p.
+func NumberVar[T integer](f *pflag.FlagSet, p *T, name string, value T, usage string) {
+	*p = value
+	f.Var(numberValue[T]{p}, name, usage)
+}
+
+type numberValue[T integer] struct{ p *T }
+
+func (v numberValue[T]) String() string { return fmt.Sprint(*v.p) }
+func (v numberValue[T]) Type() string   { return "int" }
+
+func (v numberValue[T]) Set(s string) error {
+	n, err := strconv.ParseInt(strings.TrimSpace(s), 10, 64)
+	switch {
+	case errors.Is(err, strconv.ErrSyntax):
+		return errors.New("give a whole number, in digits only")
+	case err != nil, int64(T(n)) != n:
+		return errors.New("the number is too large")
+	}
+	*v.p = T(n)
+	return nil
+}
+
+// NumbersVar is NumberVar for a list with commas. A repeated flag adds to the list.
+func NumbersVar(f *pflag.FlagSet, p *[]int, name, usage string) {
+	f.Var((*numbersValue)(p), name, usage)
+}
+
+type numbersValue []int
+
+func (v *numbersValue) String() string { return strings.Join(slicesx.Map(*v, strconv.Itoa), ",") }
+func (v *numbersValue) Type() string   { return "intSlice" }
+
+func (v *numbersValue) Set(s string) error {
+	for word := range strings.SplitSeq(s, ",") {
+		var n int
+		if err := (numberValue[int]{&n}).Set(word); err != nil {
+			return err
+		}
+		*v = append(*v, n)
+	}
+	return nil
+}
 
 // SizeFlag adds a flag for a number of bytes. The command checks its range, since -1 can mean no limit.
 func SizeFlag(f *pflag.FlagSet, name string, value int64, usage string) *int64 {
@@ -25,7 +80,7 @@ func (v *sizeValue) String() string { return strconv.FormatInt(int64(*v), 10) }
 func (v *sizeValue) Type() string   { return "size" }
 
 func (v *sizeValue) Set(s string) error {
-	n, err := strconv.ParseInt(strings.TrimSpace(s), 0, 64) // as NumberFlag reads it
+	n, err := strconv.ParseInt(strings.TrimSpace(s), 10, 64) // parse.Size takes no sign
 	if err != nil {
 		n, err = parse.Size(s)
 	}

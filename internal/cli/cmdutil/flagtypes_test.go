@@ -10,9 +10,11 @@ import (
 
 func TestFlagTypes(t *testing.T) {
 	for _, tc := range []struct{ arg, flag, want string }{ // "" means that it is refused
-		{"--size=10MB", "size", "10000000"}, {"--size=-1", "size", "-1"}, {"--size=0x10", "size", "16"},
+		{"--size=10MB", "size", "10000000"}, {"--size=-1", "size", "-1"}, {"--size=0x10", "size", ""},
 		{"--size=10MB/s", "size", ""}, {"--size=", "size", ""}, {"--bytes=1KiB", "size", "1024"},
 		{"--rate=8 MiB/s", "rate", "8388608"}, {"--rate=5", "rate", "5"}, {"--rate=/s", "rate", ""},
+		{"--id=-1", "id", "-1"}, {"--id=32767", "id", "32767"}, {"--id=32768", "id", ""},
+		{"--ports=0,010", "ports", "0,10"}, {"--ports=1,", "ports", ""},
 		{"--for=3 min", "for", "3m0s"}, {"--for=3", "for", ""},
 		{"--listen=9097", "listen", "127.0.0.1:9097"}, {"--listen=https://a:1", "listen", ""},
 		{"--listen=", "listen", "default:1"}, {"--listen=localhost:", "listen", "localhost:0"}, {"--listen=:", "listen", ""},
@@ -21,6 +23,8 @@ func TestFlagTypes(t *testing.T) {
 		SizeFlag(f, "size", 0, "")
 		flagAlias(f, "bytes", "size")
 		RateFlag(f, "rate", 0, "")
+		NumberFlag[int16](f, "id", 0, "")
+		NumbersVar(f, new([]int), "ports", "")
 		DurationFlag(f, "for", 0, "")
 		ListenVar(f, new(string), "listen", "default:1", "")
 		err := f.Parse([]string{tc.arg})

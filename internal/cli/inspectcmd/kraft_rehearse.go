@@ -64,7 +64,7 @@ addresses and made-up secrets in place of the real ones.`,
 	f.BoolVar(&k.trial.Anyway, "anyway", false, "go on after errors of the check, to see what they do")
 	f.StringVar(&k.heap, "heap", "", "the JVM's heap `SIZE`, such as 512m or 2g (default: by partitions and brokers)")
 	f.StringVar(&k.trial.Keep, "keep", "", "keep the controller's files and the copy in this new `DIR`")
-	f.IntVar(&k.trial.Port, "port", 0, "the loopback `PORT` of the KRaft controller; the copy gets the next one (default: free ones)")
+	cmdutil.NumberVar(f, &k.trial.Port, "port", 0, "the loopback `PORT` of the KRaft controller; the copy gets the next one (default: free ones)")
 	f.BoolVar(&k.all, "all", false, "also print findings of severity info, and long lists of findings and commands")
 	f.StringArrayVar(&k.ignore, "ignore", nil, "hide `NAME[@ABOUT]` from the check, as for kraft check; may be repeated")
 	cmdutil.DurationVar(f, &k.confirm, "confirm", defaultConfirm, "check again after this time and report only what still holds; 0 checks once")

@@ -39,7 +39,7 @@ A TIME is a time of day (03:12, 03:12:07.414), a date, both
 	eventsAdminFlag(cmd)
 	f.StringVar(&s.partition, "partition", "", "only what concerns this `PARTITION`, such as orders-0, or a number with --topic")
 	f.StringVar(&s.Topic, "topic", "", "only what concerns this `TOPIC`, or the topics that match a glob such as 'ord*'")
-	f.Int32Var(&s.broker, "broker", 0, "only what concerns this broker and its replicas")
+	cmdutil.NumberVar(f, &s.broker, "broker", 0, "only what concerns this broker and its replicas")
 	f.StringVar(&s.Event, "event", "", "only events with this `NAME`, such as BrokerChange, or this SEQ or RUN:SEQ")
 	f.StringVar(&s.since, "since", "", "only events from this `TIME` on")
 	f.StringVar(&s.until, "until", "", "only events up to and including this `TIME`")

@@ -25,7 +25,7 @@ func (f *faultFlags) addAim(cmd *cobra.Command) {
 	flags.StringVar(&f.aim.Group, "group", "", "only the requests of this group")
 	flags.StringVar(&f.aim.TransactionalID, "transactional-id", "", "only the requests with this transactional id")
 	flags.StringVar(&f.aim.ClientID, "client-id", "", "only the requests of this client")
-	flags.IntVar(&f.aim.Skip, "skip", 0, "let `N` matching requests pass first")
+	cmdutil.NumberVar(flags, &f.aim.Skip, "skip", 0, "let `N` matching requests pass first")
 	flags.StringVar(&f.aim.Name, "name", "", "a name by which fault hits finds the fault")
 }
 
