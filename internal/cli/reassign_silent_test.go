@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -38,4 +40,23 @@ func TestMovesKeepAReplicaThatAnswers(t *testing.T) {
 			c.want(executeStdin+" --additional", 0, "started")
 		})
 	}
+}
+
+// The silence of all brokers refuses nothing, since the fault may be between this host and them.
+func TestPlanSaysThatNoBrokerAnswers(t *testing.T) {
+	t.Parallel()
+	const note = "not checked: whether the in-sync replicas that stay are alive"
+	c := startThroughZooKeeper(t, zktest.Release("3.9"), zktest.Set("zookeeper.session.timeout.ms", "600000"))
+	c.want("topics create pay --replica-assignment 1:2", 0, "created")
+	c.settle("topics describe", `pay +0 +1 `)
+	c.stdin = movePay("1")
+	if stdout, stderr, code := c.call(executeStdin + " --dry-run"); code != 0 || strings.Contains(stdout+stderr, "not checked") {
+		t.Fatalf("while the brokers answer: exit code %d\n%s%s", code, stdout, stderr)
+	}
+	for _, id := range []kafka.BrokerID{1, 2, 3} {
+		c.fault("crash", id)
+	}
+	c.want(executeStdin+" --dry-run", 0, note)
+	c.want(executeStdin+" --dry-run=rehearse", 5, "not checked: the brokers")
+	c.want(executeStdin, 0, note)
 }

@@ -19,6 +19,8 @@ type Change struct {
 	InDoubt  string   // added to the error if the outcome is unknown
 	Refusals []Result // the reason for each item if preparing fails, for scripts
 
+	keepersUnchecked bool // an in-sync replica is deleted at once, and none that stays could be asked
+
 	// Apply may return the results it has so far along with an error.
 	Apply func(context.Context, Admin) ([]Result, error)
 }

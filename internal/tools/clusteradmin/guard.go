@@ -47,22 +47,24 @@ func (d dangers) refuseBecause(tps []kafka.TopicPartition, risk string) (results
 }
 
 // guardMoves refuses all moves if one of them could remove the last live in-sync replica of its
-// partition. A move without replicas is a cancellation.
-func guardMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment) (refusals []Result, _ error) {
+// partition. A move without replicas is a cancellation. The change has only Refusals and keepersUnchecked.
+func guardMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment) (c Change, _ error) {
 	v, err := judgeMoves(ctx, admin, moves)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	answers, err := askKeepers(ctx, admin, v.keepers)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	for tp, keepers := range v.keepers {
 		if err := reassignment.CheckKeepers(keepers, v.registered, answers.Down); err != nil {
 			v.dangers[tp] = fmt.Errorf("%w; if they are running, use a host that reaches them; otherwise keep a replica on a broker that answers", err)
 		}
+		c.keepersUnchecked = c.keepersUnchecked || askedInVain(answers, keepers)
 	}
-	return v.dangers.refuse(PartitionsOf(moves))
+	c.Refusals, err = v.dangers.refuse(PartitionsOf(moves))
+	return c, err
 }
 
 // MoveDangers returns the reason for each move that could delete the last good copy of its partition. It takes

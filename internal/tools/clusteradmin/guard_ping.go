@@ -3,11 +3,13 @@ package clusteradmin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +17,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
@@ -60,6 +63,31 @@ func askKeepers(ctx context.Context, admin Admin, keepers map[kafka.TopicPartiti
 		a.Silence.note(answers)
 	}
 	return answers, ctx.Err()
+}
+
+// askedInVain reports whether some of a partition's keepers were asked, and none has answered. One that accepts
+// connections but needs a login may hang all the same.
+func askedInVain(answers *brokermeta.Cluster, keepers []kafka.BrokerID) (inVain bool) {
+	for _, id := range keepers {
+		switch b := answers.Broker(id); {
+		case b == nil:
+		case b.Err == nil, errors.Is(b.Err, brokermeta.ErrTooOld):
+			return false
+		default:
+			inVain = true
+		}
+	}
+	return inVain
+}
+
+// uncheckedNote returns the lines that say what guardMoves could not check, if anything.
+func (c Change) uncheckedNote() []string {
+	if !c.keepersUnchecked {
+		return nil
+	}
+	text := report.Wrap("not checked: ", "  ", "whether the in-sync replicas that stay are alive, since their brokers cannot be asked. "+
+		"Other in-sync replicas are deleted at once; use a host that reaches the brokers, or give their login with --command-config")
+	return strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 }
 
 // pingLimit is how long a broker may take to answer, in a command with the given time limit, which may be zero.

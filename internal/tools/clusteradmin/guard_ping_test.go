@@ -3,6 +3,8 @@ package clusteradmin
 import (
 	"context"
 	"net"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tests/treetest"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
 // pinged is an admin whose brokers give fixed replies. One with ErrNoAnswer hangs first.
@@ -65,6 +68,52 @@ func TestSilentBrokerIsNotLive(t *testing.T) {
 				}
 				if waited := time.Since(start); (waited > 0) != c.waits {
 					t.Errorf("it has waited for %v", waited)
+				}
+			})
+		})
+	}
+}
+
+func TestEachPartitionNeedsAKeeperThatAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := treetest.Large(3, 0)
+		b.Topic("t", idList{1, 2}, idList{1, 2})
+		admin := pinged{ByZnode{Store: adminzk.ReadOnly{Reader: b.Tree}}, [3]error{nil, brokermeta.ErrNoAnswer}}
+		c, err := guardMoves(t.Context(), admin, slices.Concat(moveTo(0, 1), moveTo(1, 2)))
+		if errkind.Of(err) != errkind.Refused || len(c.Refusals) != 2 {
+			t.Fatalf("got %v and %v, want a refusal", c.Refusals, err)
+		}
+		if first, second := c.Refusals[0].Error, c.Refusals[1].Error; !strings.Contains(first, "another partition") || !strings.Contains(second, "none answers") {
+			t.Errorf("got %q and %q; only t-1 is in danger", first, second)
+		}
+	})
+}
+
+func TestKeepersThatCannotBeAskedAreNoted(t *testing.T) {
+	dead, hangs, needsLogin := brokermeta.ErrUnreachable, brokermeta.ErrNoAnswer, brokermeta.ErrNoListener
+	for name, c := range map[string]struct {
+		replies [3]error
+		target  idList // of t-1, which is on brokers 1 and 2
+		noted   bool
+	}{
+		"all answer":               {[3]error{}, idList{1}, false},
+		"only the keeper answers":  {[3]error{nil, hangs, dead}, idList{1}, false},
+		"all hang":                 {[3]error{hangs, hangs, hangs}, idList{1}, true},
+		"none can be reached":      {[3]error{dead, dead, dead}, idList{1}, true},
+		"the keeper needs a login": {[3]error{needsLogin}, idList{1}, true},
+		"it copies first":          {[3]error{hangs, hangs, hangs}, idList{1, 3}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := treetest.Large(3, 0)
+				b.Topic("t", idList{1, 2}, idList{1, 2})
+				admin := pinged{ByZnode{Store: adminzk.ReadOnly{Reader: b.Tree}}, c.replies}
+				batches := [][]zkpaths.Reassignment{moveTo(0, 2, 1), moveTo(1, c.target...)}
+				for _, plan := range [][][]zkpaths.Reassignment{batches, {slices.Concat(batches...)}} {
+					change, err := PrepareBatches(t.Context(), admin, plan, false, NoThrottle)
+					if noted := strings.Contains(strings.Join(change.Notes, " "), "not checked"); err != nil || noted != c.noted {
+						t.Errorf("%d batches: got %q, %v; want noted=%v", len(plan), change.Notes, err, c.noted)
+					}
 				}
 			})
 		})

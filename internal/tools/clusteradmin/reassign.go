@@ -24,7 +24,9 @@ func PrepareBatches(ctx context.Context, admin Admin, batches [][]zkpaths.Reassi
 			return c, err
 		}
 		changes, all.Steps = append(changes, c), append(all.Steps, c.Steps...)
+		all.keepersUnchecked = all.keepersUnchecked || c.keepersUnchecked
 	}
+	all.Notes = all.uncheckedNote()
 	all.Apply = func(ctx context.Context, admin Admin) (results []Result, _ error) {
 		for _, c := range changes {
 			more, err := c.Apply(ctx, admin)
@@ -67,11 +69,13 @@ func PrepareMoves(ctx context.Context, admin Admin, moves []zkpaths.Reassignment
 		heldBack := errors.New("not started, because another reassignment of the plan is refused")
 		return Change{Refusals: CheckEachMove(moves, topics, live, heldBack)}, invalid
 	}
-	if refusals, err := guardMoves(ctx, admin, moves); err != nil {
-		return Change{Refusals: refusals}, err
+	guarded, err := guardMoves(ctx, admin, moves)
+	if err != nil {
+		return guarded, err
 	}
 	c := describeMoves(moves, topics)
-	c.Notes = rollbackNotes(moves, topics)
+	c.keepersUnchecked = guarded.keepersUnchecked
+	c.Notes = append(c.uncheckedNote(), rollbackNotes(moves, topics)...)
 	var t throttles
 	if rate != NoThrottle {
 		t = throttlesFor(moves, topics, live, rate)
@@ -183,10 +187,12 @@ func PrepareCancel(ctx context.Context, admin Admin, plan []zkpaths.Reassignment
 	}
 	only := partitionSet(plan)
 	moves = slices.DeleteFunc(moves, func(o Move) bool { return len(only) > 0 && !only[o.topicPartition] })
-	if refusals, err := guardMoves(ctx, admin, cancellations(moves)); err != nil {
-		return Change{Refusals: refusals}, err
+	guarded, err := guardMoves(ctx, admin, cancellations(moves))
+	if err != nil {
+		return guarded, err
 	}
 	c := Change{
+		Notes:   guarded.uncheckedNote(),
 		InDoubt: `the reassignments may have been canceled: see "reassign list"`,
 		Apply: func(ctx context.Context, admin Admin) ([]Result, error) {
 			if len(moves) == 0 {

@@ -187,6 +187,9 @@ func (r *Rollout) runBatch(ctx context.Context, i int) error {
 		if err != nil {
 			return nil, err
 		}
+		for _, line := range c.uncheckedNote() {
+			report.PrintLine(r.Notes, line)
+		}
 		results, err := c.Apply(ctx, admin)
 		if OutcomeUnknown(ctx, err) {
 			err = fmt.Errorf("%w; %s", err, c.InDoubt)
