@@ -3,12 +3,14 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
 func TestNoteAboutInternalTopics(t *testing.T) {
 	t.Parallel()
 	c := startToolCluster(t, "--zookeeper")
-	c.want("topics create --topic __transaction_state --replica-assignment 1", 0, `\A\S+  created\n\z`)
+	c.want("topics create --topic __transaction_state --replica-assignment 1 --force", 0, `\A\S+  created\n\z`)
 	for line, harm := range map[string]string{
 		"topics delete --force":                 "would be lost",
 		"topics alter --partitions 3 --force":   "wrong ones",
@@ -24,7 +26,7 @@ func TestNoteAboutInternalTopics(t *testing.T) {
 func TestInternalTopicsNeedForce(t *testing.T) {
 	t.Parallel()
 	eachWay(t, func(t *testing.T, c *toolCluster) {
-		c.want("topics create __consumer_offsets __transaction_state --replica-assignment 1", 0, "created")
+		c.want("topics create __consumer_offsets __transaction_state --replica-assignment 1 --force", 0, "created")
 		c.settle("topics describe", `(?s)__consumer_offsets +0 +1 .*__transaction_state +0 +1 `)
 		c.want("topics alter __consumer_offsets --set cleanup.policy=compact", 0, "altered")
 		c.settle("topics describe __consumer_offsets", "cleanup.policy=compact")
@@ -43,4 +45,35 @@ func TestInternalTopicsNeedForce(t *testing.T) {
 		c.want("topics alter __consumer_offsets --partitions 2 --force", 0, "altered")
 		c.want("topics delete __transaction_state --force", 0, "marked for deletion")
 	})
+}
+
+func TestCreatingAnInternalTopic(t *testing.T) {
+	for _, way := range []string{"--zookeeper", "--bootstrap-server"} {
+		t.Run(way, func(t *testing.T) {
+			t.Parallel()
+			const compact = " --set cleanup.policy=compact"
+			c := startThroughZooKeeper(t, zktest.Release("3.9"), zktest.Set("num.partitions", "3"),
+				zktest.Set("offsets.topic.num.partitions", "4"), zktest.Set("transaction.state.log.num.partitions", "3"))
+			c.way = way
+			before := c.tree()
+			for args, why := range map[string]string{
+				"orders __consumer_offsets --partitions 2":                               "--partitions 4 --set cleanup.policy=compact",
+				"__consumer_offsets --partitions 4 --dry-run":                            "retention deletes",
+				"__transaction_state --partitions 3 --set cleanup.policy=compact,delete": "retention deletes",
+				"__consumer_offsets --partitions 50" + compact:                           "offsets.topic.num.partitions=4",
+				"__consumer_offsets --replica-assignment 1,2,3" + compact:                "offsets.topic.num.partitions=4",
+				"__consumer_offsets --if-not-exists" + compact:                           "offsets.topic.num.partitions=4",
+				"__consumer_offsets __transaction_state --partitions 4" + compact:        "transaction.state.log.num.partitions=3",
+			} {
+				c.want("topics create "+args, 4, "internal topics: .*"+why+".*nothing was changed.*--force")
+			}
+			if c.tree() != before {
+				t.Fatal("the cluster has changed")
+			}
+			c.want("topics create __consumer_offsets --replica-assignment 1,2,3,1"+compact, 0, "created")
+			c.want("topics create __transaction_state"+compact, 0, "created")
+			c.settle("topics describe", `(?s)__consumer_offsets +3 +1 .*__transaction_state +2 +\d `)
+			c.want("topics create orders __consumer_offsets --if-not-exists", 0, `orders +created\n__consumer_offsets +unchanged`)
+		})
+	}
 }

@@ -19,8 +19,9 @@ import (
 func TestInternalTopicsAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
-		r.do("create-topic", "topic=__consumer_offsets&partitions=1")
+		r.check(r.cluster.CreateTopic(r.Context(), cluster.Topic{Name: kafka.OffsetsTopic, Partitions: 1, Replication: 3}))
 		for action, query := range map[string]string{
+			"create-topic": "topic=__transaction_state&partitions=50",
 			"delete-topic": "topic=__consumer_offsets",
 			"grow-topic":   "topic=__consumer_offsets&partitions=60",
 			"write-znode":  "path=/admin/delete_topics/__consumer_offsets",

@@ -53,6 +53,9 @@ func (v *session) planCreate(ctx context.Context, f *form) (*Plan, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
+	if err := internaltopic.ProtectNew(name, nil); err != nil { // the form has no cleanup policy
+		return nil, fmt.Errorf("%w; the brokers create it on first use, so choose another name", err)
+	}
 	// The name picks the first broker: topics still spread, and two plans are the same.
 	byName := func(n int) int { return int(crc32.ChecksumIEEE([]byte(name))>>1) % n }
 	planner, err := adminzk.TopicPlanner(ctx, v.z, name, live, byName)

@@ -50,7 +50,7 @@ func newSite(t *testing.T, startBroker func(s *site, settings ...string) broker)
 		s.brokers[id] = startBroker(s, fmt.Sprint("broker.id=", id), shortSession, "offsets.topic.num.partitions=1",
 			"controlled.shutdown.retry.backoff.ms=100", "auto.leader.rebalance.enable=false")
 	}
-	s.succeed("zkcontroller topics create __consumer_offsets --replica-assignment 1")
+	s.succeed("zkcontroller topics create __consumer_offsets --replica-assignment 1 --force")
 	s.succeed("zkcontroller topics create orders --replica-assignment 2:3")
 	s.succeed("zkcontroller wait")
 	s.produce(written)

@@ -86,7 +86,7 @@ const doomedTopic = "old"
 func (s *site) createTopic(t outageTopic) {
 	lists := slicesx.Map(strings.Split(t.replicas, ","), func(letters string) string { return s.list(letters, ":") })
 	s.tell("create %s on %v %s; partitions that stay empty: %v", t.name, lists, t.config, t.empty)
-	args := []string{"topics", "create", "--topic", t.name, "--replica-assignment", strings.Join(lists, ",")}
+	args := []string{"topics", "create", "--force", "--topic", t.name, "--replica-assignment", strings.Join(lists, ",")} // also a small offsets topic
 	if t.config != "" {
 		args = append(args, "--config", t.config)
 	}

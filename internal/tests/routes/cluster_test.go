@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -118,7 +119,13 @@ func (c *cluster) version(path string) (int, bool) {
 
 // requests returns the znodes in which a change of a topic would show.
 func (c *cluster) requests(topic string) string {
-	return c.get("/brokers/topics/"+topic) + c.get("/config/topics/"+topic) + c.byZnode("zk ls /admin", "") + c.byZnode("zk ls /admin/delete_topics", "")
+	all := c.byZnode("zk ls /admin", "") + c.byZnode("zk ls /admin/delete_topics", "")
+	for _, parent := range []string{"/brokers/topics", "/config/topics"} {
+		if slices.Contains(strings.Fields(c.byZnode("zk ls "+parent, "")), topic) {
+			all += c.get(parent + "/" + topic)
+		}
+	}
+	return all
 }
 
 func (c *cluster) produce(topic string, bytes int) {

@@ -46,7 +46,11 @@ var routes = map[string]route{
 		return c.judgeCommand(ch, "--yes --zookeeper "+c.zooKeeper)
 	},
 	rehearsal: func(c *cluster, ch change) (string, verdict) {
-		return c.judgeCommand(ch, "--dry-run=rehearse --zookeeper "+c.zooKeeper)
+		out, got := c.judgeCommand(ch, "--dry-run=rehearse --zookeeper "+c.zooKeeper)
+		if got == refused && strings.Contains(out, `"rehearse"`) { // the command's --dry-run is only true or false
+			return out, noSuchWay
+		}
+		return out, got
 	},
 	zk: func(c *cluster, ch change) (string, verdict) {
 		if ch.remove {

@@ -31,9 +31,10 @@ var (
 	znodesOnly     = excuse{accepted, "this route judges by the znodes alone, and only the brokers know"}
 	noSettingsForm = excuse{noSuchWay, "no form changes a topic's settings"}
 	onlyByZnode    = excuse{noSuchWay, "only zk and the editor delete this znode"}
+	notRehearsed   = excuse{noSuchWay, "the creation of a topic cannot be rehearsed"}
 )
 
-const offsets = "__consumer_offsets"
+const offsets, transactions = "__consumer_offsets", "__transaction_state"
 
 var table = []row{
 	{
@@ -76,6 +77,20 @@ var table = []row{
 		harm: change{znode: zkpaths.Controller, remove: true}, neighbor: change{znode: "/note", remove: true},
 		refusal: "keep t-0 offline.*--take-over",
 		excuses: map[string]excuse{brokers: onlyByZnode, zooKeeper: onlyByZnode, rehearsal: onlyByZnode, actions: onlyByZnode},
+	},
+	{
+		name: "create an internal topic that is not compacted", topic: offsets,
+		setUp: func(c *cluster) { c.compactInAdvance(transactions) },
+		harm:  creation(offsets, internalPartitions, "delete"), neighbor: creation(transactions, internalPartitions, "compact"),
+		refusal: "retention deletes committed",
+		excuses: map[string]excuse{rehearsal: notRehearsed},
+	},
+	{
+		name: "create an internal topic with too few partitions", topic: transactions,
+		setUp: func(c *cluster) { c.compactInAdvance(offsets, transactions) },
+		harm:  creation(transactions, 2, "compact"), neighbor: creation(offsets, internalPartitions, "compact"),
+		refusal: "one of Kafka's internal topics",
+		excuses: map[string]excuse{zk: znodesOnly, editor: znodesOnly, rehearsal: notRehearsed},
 	},
 	{
 		name: "delete an internal topic", topic: offsets, setUp: createBothKinds,
@@ -126,7 +141,14 @@ var table = []row{
 
 // createBothKinds creates an internal topic and an ordinary one, which are alike in all else.
 func createBothKinds(c *cluster) {
-	c.create(offsets + " t --replica-assignment 1:2 --set cleanup.policy=compact")
+	c.create(offsets + " t --replica-assignment 1:2 --set cleanup.policy=compact --force")
+}
+
+// compactInAdvance writes the configuration znodes, which come first when topics are created by znode.
+func (c *cluster) compactInAdvance(topics ...string) {
+	for _, topic := range topics {
+		c.byZnode("zk create --yes "+zkpaths.TopicConfigPath(topic)+" "+setting(topic, "cleanup.policy", "compact").data, "")
+	}
 }
 
 // crash stops a broker, whose registration stays. The controller is left on another.
@@ -184,6 +206,27 @@ func cancel() change {
 	back := move("t", "2")
 	back.command, back.plan = "reassign cancel --all", ""
 	return back
+}
+
+// internalPartitions is the brokers' number for both internal topics.
+const internalPartitions = 50
+
+// creation needs compactInAdvance for a compacted topic by znode. The dashboard's form cannot compact a topic,
+// so in place of a correct internal topic it creates an ordinary one.
+func creation(topic string, partitions int, policy string) change {
+	var rows []string
+	for p := range partitions {
+		rows = append(rows, fmt.Sprintf(`"%d":[1]`, p))
+	}
+	inForm := topic
+	if policy == "compact" && partitions == internalPartitions {
+		inForm = "t"
+	}
+	return change{
+		command: fmt.Sprintf("topics create %s --partitions %d --set cleanup.policy=%s", topic, partitions, policy),
+		action:  fmt.Sprintf("create-topic?partitions=%d&topic=%s", partitions, inForm),
+		znode:   zkpaths.TopicPath(topic), data: `{"version":1,"partitions":{` + strings.Join(rows, ",") + `}}`,
+	}
 }
 
 func deletion(topic string) change {

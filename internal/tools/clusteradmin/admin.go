@@ -54,6 +54,9 @@ type topicAdmin interface {
 	GrowTopics(ctx context.Context, names []string, count int, rows [][]kafka.BrokerID) TopicErrors
 	ConfigureTopics(ctx context.Context, names []string, set map[string]string, drop []string) TopicErrors
 	DeleteTopics(ctx context.Context, names []string) TopicErrors
+
+	// brokerSettings returns at least these keys of each broker that tells them.
+	brokerSettings(ctx context.Context, keys ...string) []brokerSettings
 }
 
 type partitionAdmin interface {

@@ -3,10 +3,12 @@
 package internaltopic
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
+	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
@@ -34,6 +36,22 @@ func ProtectRecords(topic string, before, after map[string]string) error {
 		return Protect(topic, RetentionHarm)
 	}
 	return nil
+}
+
+// ProtectNew refuses to create an internal topic that is not compacted by its own settings, as Kafka creates it.
+func ProtectNew(topic string, config map[string]string) error {
+	if slices.Equal(slices.Compact(kafka.TopicConfig{}.Items(config[retention.Policy])), []string{"compact"}) {
+		return nil
+	}
+	return Protect(topic, RetentionHarm)
+}
+
+// PartitionsKey returns the brokers' key for the number of partitions of an internal topic.
+func PartitionsKey(topic string) string {
+	if topic == kafka.TransactionTopic {
+		return "transaction.state.log.num.partitions"
+	}
+	return "offsets.topic.num.partitions"
 }
 
 // LeastConfig returns what a configuration znode must keep when all its other settings are dropped.

@@ -12,6 +12,27 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// protectNewInternal refuses an internal topic whose configuration znode does not compact it. A znode without
+// partitions is the first step of restoring a topic, and protectInternalCount checks those that are added to it.
+func (c *Change) protectNewInternal(ctx context.Context, topic string) error {
+	if !internaltopic.Is(topic) {
+		return nil
+	}
+	if t, err := zkpaths.DecodeTopic(topic, c.request.Data); err != nil || len(t.Partitions) == 0 {
+		return err
+	}
+	at := zkpaths.TopicConfigPath(topic)
+	n, err := lookUp(ctx, c.store, zkpaths.GetData, at)
+	if err != nil {
+		return err
+	}
+	config, _ := zkpaths.DecodeConfig(at, n.Data) // a missing or damaged znode has no settings
+	if err := internaltopic.ProtectNew(topic, config); err != nil {
+		return refuse(c.Path, "%v; the brokers create it on first use, and in advance it needs that policy in %s; --force creates it", err, at)
+	}
+	return nil
+}
+
 // protectInternalCount refuses more partitions for an internal topic. Filling a gap is a repair, and so is putting
 // back a partition whose state znode exists.
 func (c *Change) protectInternalCount(ctx context.Context, topic string, before, after zkpaths.Topic) error {

@@ -69,3 +69,23 @@ func TestRetentionOfAnInternalTopic(t *testing.T) {
 		})
 	}
 }
+
+func TestCreatingAnInternalTopic(t *testing.T) {
+	const refusal = "retention deletes"
+	at, config := zkpaths.TopicPath(kafka.OffsetsTopic), zkpaths.TopicConfigPath(kafka.OffsetsTopic)
+	topic := create(at, `{"version":1,"partitions":{"0":[11]}}`)
+	s := serve(t, treetest.Healthy().Tree)
+	write(t, s, topic, refusal)
+
+	// doctor restores a vanished topic from a znode without partitions. That is no way around the check.
+	write(t, s, create(at, `{"version":1,"partitions":{}}`), "")
+	write(t, s, set(at, string(topic.Data)), "internal topics")
+	write(t, s, forced(remove(at)), "")
+
+	write(t, s, forced(create(config, "{")), "")
+	write(t, s, topic, refusal)
+	write(t, s, forced(set(config, `{"version":1,"config":{}}`)), "")
+	write(t, s, topic, refusal)
+	write(t, s, set(config, `{"version":1,"config":{"cleanup.policy":"compact"}}`), "")
+	write(t, s, topic, "")
+}

@@ -15,8 +15,11 @@ import (
 // remedy can. A version does not show that: it stays the same when a broker returns,
 // and is 0 again when a topic is recreated.
 func (c *Change) protectTopic(ctx context.Context) error {
-	if name, ok := zkpaths.ParseTopicPath(c.Path); ok && c.request.Op == zkpaths.Set {
+	switch name, isTopic := zkpaths.ParseTopicPath(c.Path); {
+	case isTopic && c.request.Op == zkpaths.Set:
 		return c.protectAssignment(ctx, name)
+	case isTopic && c.request.Op == zkpaths.Create:
+		return c.protectNewInternal(ctx, name)
 	}
 	if c.request.Op != zkpaths.Delete {
 		return c.protectTopicConfig()

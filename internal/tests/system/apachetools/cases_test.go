@@ -17,7 +17,7 @@ var standingTopics = []string{
 	"topics create strict --replica-assignment 1:3 --set min.insync.replicas=2",
 	"topics create fine --replica-assignment 1:2",
 	"topics create solo --replica-assignment 3",
-	"topics create __consumer_offsets --replica-assignment 1:2",
+	"topics create __consumer_offsets --replica-assignment 1:2 --force",
 }
 
 // setup has the commands that give a case its own topic.
