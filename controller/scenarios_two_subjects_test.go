@@ -106,6 +106,27 @@ func TestAlterPartitionChangesBothISRs(t *testing.T) {
 	s.wantState("after the request", kept0, 1, 1, 3)
 }
 
+func TestAlterPartitionCatchesUpOnBothStates(t *testing.T) {
+	s := newScripted(t)
+	s.Lagging[2], s.Lagging[3] = true, true
+	request := events.AlterPartition{Broker: 1, BrokerEpoch: s.Brokers[1].Epoch}
+	for _, tp := range []kafka.TopicPartition{gone0, kept0} {
+		l, _ := s.Leadership(tp)
+		l.ISR = []kafka.BrokerID{1, 2}
+		s.ZK.Write(s.Admin, zkserver.Op{Kind: zkserver.OpSet, Path: zkpaths.PartitionStatePath(tp), Data: zkpaths.EncodePartitionState(l), Version: l.ZKVersion})
+		row := events.AlterPartitionRow{Topic: tp.Topic, LeaderEpoch: l.LeaderEpoch, ZKVersion: l.ZKVersion + 1, ISR: []kafka.BrokerID{1}}
+		request.Partitions = append(request.Partitions, row)
+	}
+	var got []events.AlterPartitionResult
+	request.Reply = func(_ kafka.ErrorCode, rows []events.AlterPartitionResult) { got = rows }
+	s.handle(request)
+	if len(got) != 2 || got[0].Error != kafka.NoError || got[1].Error != kafka.NoError {
+		t.Errorf("the answer is %+v, want both rows accepted", got)
+	}
+	s.wantState("after the request", gone0, 1, 1)
+	s.wantState("after the request", kept0, 1, 1)
+}
+
 // askWithRowAhead sends a request whose first row is ahead, and returns the top-level error and those of the rows.
 func (s *scripted) askWithRowAhead(version int16, second events.AlterPartitionRow) (codes []kafka.ErrorCode) {
 	s.Active().Put(events.AlterPartition{

@@ -185,3 +185,22 @@ func TestRegistrationsByHandGetKafkasTopicDefaults(t *testing.T) {
 		r.wantSize("t", 1, 1)
 	})
 }
+
+func TestKafkasTopicDefaultsEndWithTheFirstBroker(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		c := r.startController(900, r.firewall(true).around)
+		r.untilReady(c, 0)
+		r.registerAt(4, kafka.Endpoint{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: 1})
+		r.untilReady(c, 1)
+		r.wantCreation(must(r.send(c, topicRequest("before", -1, -1))), kafka.NoError)
+
+		for _, id := range []kafka.BrokerID{8, 9} { // they come after the registration in every list
+			r.startBroker(id, "3.9", brokerport.Settings{partitionsKey: "3", factorKey: "2"})
+		}
+		r.untilReady(c, 3)
+		req := topicRequest("t", -1, -1)
+		req.TimeoutMillis = 1000
+		r.wantCreation(must(r.send(c, req)), kafka.InvalidReplicationFactor, partitionsKey, factorKey)
+		r.wantSize("t", 0, 0)
+	})
+}

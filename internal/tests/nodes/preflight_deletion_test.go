@@ -93,6 +93,18 @@ func TestRegistrationsByHandHoldNoDeletion(t *testing.T) {
 	})
 }
 
+func TestBrokerAfterARegistrationByHandHoldsDeletions(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		r.registerAt(4, kafka.Endpoint{Listener: "PLAINTEXT", Host: "127.0.0.1", Port: 1})
+		c := r.startController(900, givenVersion(kafka.V0_10_2IV0))
+		r.untilReady(c, 1)
+		r.startBroker(8, "0.10.2", noCandidate) // too old to describe its settings
+		r.untilReady(c, 2)
+		r.markNewTopic(`{"version":1,"partitions":{"0":[8]}}`)
+		r.wantTopicLater("while the broker runs", true, true)
+	})
+}
+
 // A plan waits for the brokers' first answer if that may allow an unclean election. These brokers will give none.
 func TestHoldOfDeletionsHoldsNoReassignment(t *testing.T) {
 	withMuteBroker(t, func(r runRig, c runningController, _ func()) {
