@@ -105,6 +105,21 @@ func TestISRGrowsWithoutAWitnessButDoesNotShrink(t *testing.T) {
 	s.wantState("after broker 2 has caught up", gone0, 1, 1, 2)
 }
 
+func TestShrinkInASecondRowNeedsAWitness(t *testing.T) {
+	s := newScripted(t)
+	s.Lagging[2], s.Lagging[3] = true, true
+	s.witnesses.silent = true
+	s.handle(events.AlterPartition{
+		Broker:      1,
+		BrokerEpoch: s.Brokers[1].Epoch,
+		Partitions:  []events.AlterPartitionRow{{Topic: "gone", ISR: []kafka.BrokerID{1, 2, 3}}, {Topic: "kept", ISR: []kafka.BrokerID{1}}},
+		Reply:       func(kafka.ErrorCode, []events.AlterPartitionResult) {},
+	})
+	s.wantState("without a witness", kept0, 1, 1, 2, 3)
+	s.witnessLate()
+	s.wantState("with a witness", kept0, 1, 1)
+}
+
 // The controller still counts the failed broker as alive, and would let it lead the new topic.
 func TestEveryEventWaitsBehindAFailureWithoutAWitness(t *testing.T) {
 	s := newScripted(t)
