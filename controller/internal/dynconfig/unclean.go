@@ -132,7 +132,7 @@ func (v *uncleanVotes) count(b uncleanBallot, nodes []zkpaths.Node) bool {
 		line := problem.Info("no unclean election, because not all brokers are known to allow it", logrus.Fields{"against": humanize.Brokers(ids)})
 		v.problems.Report(line, problem.Problem{Subject: "an unclean election", Outcome: problem.Waits, Brokers: ids,
 			Reason: "it is not known to be allowed by " + humanize.Brokers(ids),
-			Remedy: "to lose records rather than wait, run zkcontroller elect unclean, which elects the longest log"})
+			Remedy: "to lose records rather than wait, run zkcontroller elect unclean, which compares the replicas' logs"})
 	}
 	return allowed
 }

@@ -28,8 +28,12 @@ func electCommand() *cobra.Command {
 }
 
 const uncleanHelp = `The live replica whose log has the records of all other live replicas becomes
-the leader. A partition without such a replica is listed and stays offline.
-The exit code is then 5, or 4 if no partition could be elected.`
+the leader. If there is none and the ISR is empty, the log with the latest
+leader epoch wins, unless another replica would lose records that it knows to
+be committed. The command then names the folders to copy first; use --dry-run.
+
+Any other partition is listed and stays offline. The exit code is then 5, or 4
+if no partition could be elected.`
 
 func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 	cmd.Long = "A topic stands for all its partitions. A file of partitions has this form:\n\n  " + planfile.ElectionForm
@@ -39,7 +43,7 @@ func electOne(unclean bool, cmd *cobra.Command) *cobra.Command {
 	if unclean {
 		cmd.Long = uncleanHelp + "\n\n" + cmd.Long
 		cmd.Flags().BoolVar(&first, "first", false, "elect the first live replica, as Kafka does, even if it is empty or another has more records")
-		cmd.Flags().BoolVar(&longest, "longest", false, "elect the longest log, which is the default")
+		cmd.Flags().BoolVar(&longest, "longest", false, "compare the logs, which is the default")
 		cmdutil.HideFlags(cmd.Flags(), "longest")
 	} else {
 		m.NeverAsk(cmd)

@@ -35,7 +35,7 @@ The report lists the values that it assumed.`,
 	preferred := rehearseElect("preferred", "Rehearse making the first replica the leader")
 	byZnodeFlag(preferred)
 	elect.Example = preferred.Example
-	unclean := rehearseElect("unclean", "Rehearse electing the longest live log where there is no leader")
+	unclean := rehearseElect("unclean", "Rehearse electing a replica that is out of sync where there is no leader")
 	unclean.Flags().Bool("first", false, "elect the first live replica, as Kafka does, even if another has more records")
 	elect.AddCommand(preferred, unclean)
 	kill := rehearseBrokers("kill", "Rehearse the failure of brokers at the same moment", "3,4",

@@ -44,5 +44,5 @@ func ownRemedy(bad *zkpaths.PayloadError) string {
 }
 
 // EmptyISRRemedy is for a partition whose ISR an earlier controller has emptied.
-const EmptyISRRemedy = "start the partition's brokers on their disks, then run zkcontroller elect unclean for it, which elects the longest log; " +
+const EmptyISRRemedy = "start the partition's brokers on their disks, then run zkcontroller elect unclean for it, which compares their logs; " +
 	"Kafka's own unclean election may choose an empty replica"

@@ -68,7 +68,7 @@ func dataActions() []action {
 		{Action{"elect", "Partitions", "Elect leaders", "Asks the controller for an election.", []Field{
 			{Name: "partition", Label: "Partition", Kind: "partition", Help: "Empty means all that need one."},
 			{Name: "type", Label: "Type", Kind: "choice", Default: "preferred", Choices: []string{"preferred", "unclean"},
-				Help: "Preferred: the first replica leads, if it is in sync. Unclean: the live replica with the longest log leads a partition without a leader; records may be lost."},
+				Help: "Preferred: the first replica leads, if it is in sync. Unclean: the live replica with the latest records leads a partition without a leader; records may be lost."},
 		}}, (*session).planElect},
 		{Action{"load", "Records", "Write records", "Runs a producer until it is stopped, so that logs grow and followers have something to copy.", []Field{
 			topic, {Name: "rate", Label: "Records a second", Kind: "number", Default: "100"},

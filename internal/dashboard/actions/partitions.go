@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
@@ -114,11 +115,9 @@ func (v *session) planUnclean(ctx context.Context, p *Plan, tps []kafka.TopicPar
 	if err != nil {
 		return cmp.Or(noLeader(change.Refusals), fmt.Errorf("compare the replicas' logs: %w", err))
 	}
-	p.Says = "The live replica with the longest log becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
-	p.Note, p.done, p.Destructive = "Records that only the replicas on stopped brokers have are lost.", "Leaders were elected.", true
-	if len(change.Steps) < len(tps) {
-		p.Note += " Where no replica is known to have the longest log, no leader is elected."
-	}
+	p.Says = "The live replica with the latest records becomes the leader, even if it is not in sync. The request goes to the controller, not through a znode."
+	sentence := func(note string) string { return strings.ToUpper(note[:1]) + note[1:] + "." }
+	p.Note, p.done, p.Destructive = strings.Join(slicesx.Map(change.Notes, sentence), " "), "Leaders were elected.", true
 	p.act = func(ctx context.Context, v *session) error {
 		return v.withBrokers(func(admin clusteradmin.ByRequest) error {
 			results, err := change.Apply(ctx, admin)

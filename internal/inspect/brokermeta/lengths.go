@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/diskcheck"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -178,7 +180,7 @@ func (l Lengths) Loss() string {
 	if !l.Exact {
 		says = fmt.Sprintf("broker %d would lead, and broker %d may have more records and lose them (%v; %s)", l.Brokers[0], longest, l, SizesMislead)
 	}
-	return fmt.Sprintf(`%s; without --first, "elect unclean" elects the longest log or refuses`, says)
+	return fmt.Sprintf(`%s; without --first, "elect unclean" compares the logs first`, says)
 }
 
 // Longest returns the first broker with the longest known log, and those that an election
@@ -188,13 +190,34 @@ func (l Lengths) Longest() (longest kafka.BrokerID, preferred []kafka.BrokerID) 
 	return l.Brokers[i], l.Brokers[:i]
 }
 
-// CannotPutFirst says why "elect unclean" does not elect the longest log while a reassignment fixes the order of the candidates.
-func CannotPutFirst(longest kafka.BrokerID, candidates []kafka.BrokerID, mayCancel bool) error {
-	remedy := "stop " + humanize.Brokers(candidates[:slices.Index(candidates, longest)])
-	if mayCancel {
-		remedy = "cancel that reassignment, or " + remedy
+// Written returns the brokers whose logs are known to have had a record.
+func (l Lengths) Written() (brokers []kafka.BrokerID) {
+	for i, id := range l.Brokers {
+		if l.values[i] > 0 {
+			brokers = append(brokers, id)
+		}
 	}
-	return fmt.Errorf("broker %d has the longest log, but cannot be put first during a reassignment; %s, and try again", longest, remedy)
+	return brokers
+}
+
+// CheckPutFirst returns an error if a running reassignment keeps "elect unclean" from putting the leader before the other
+// candidates. live has the registered ones among the replicas.
+func CheckPutFirst(leader kafka.BrokerID, candidates []kafka.BrokerID, a kafka.ReplicaAssignment, isr, live []kafka.BrokerID) error {
+	ahead := candidates[:slices.Index(candidates, leader)]
+	if len(ahead) == 0 || reassignment.MayReorder(a, live) {
+		return nil
+	}
+	why := "during a reassignment that still has replicas of an earlier one to delete"
+	var remedies []string
+	if down := kafka.Without(a.Adding, live); len(down) > 0 {
+		why = "during a reassignment that adds a broker which is down"
+		remedies = append(remedies, "start "+humanize.Brokers(down))
+	}
+	if reassignment.MayCancel(a, isr, candidates) {
+		remedies = append(remedies, "cancel that reassignment")
+	}
+	remedies = append(remedies, "stop "+humanize.Brokers(ahead))
+	return fmt.Errorf("broker %d should lead, but cannot be put first %s; %s, and try again", leader, why, strings.Join(remedies, ", or else "))
 }
 
 // String returns "end offset 200 on broker 2 and 300 on broker 3", or the same with sizes.

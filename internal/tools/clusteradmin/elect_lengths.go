@@ -70,6 +70,10 @@ type replicaState struct {
 	candidates []kafka.BrokerID // the live replicas that are not in failed log directories, in the order of assignment
 }
 
+func (s replicaState) emptied() bool {
+	return kafka.LeaderAndISR{Leader: s.leader, ISR: s.isr}.Emptied()
+}
+
 // replicaStates returns the state of those of tps that the metadata lists.
 func (a ByRequest) replicaStates(ctx context.Context, tps []kafka.TopicPartition) (map[kafka.TopicPartition]replicaState, error) {
 	if controller, err := a.atController(ctx); err == nil {

@@ -5,22 +5,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/humanize"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
+	"github.com/zkcontroller/zkcontroller/internal/rules/reassignment"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-// No request names the new leader: an unclean election takes the first live replica. So where another one has the
-// longest log, a reassignment to the same brokers puts it first, and a second one restores the order after the
-// election. Neither adds or removes a replica.
+// No request names the new leader: an unclean election takes the first live replica. So where another one should lead,
+// a reassignment to the same brokers puts it first, and a second one restores the order after the election. During a
+// move, the first one puts that replica at the head of the move's target, even if it is being removed, and the second one
+// restores the target. Neither adds a replica, and neither removes one that the move would have kept.
 
-// PrepareLongestElection returns the change that gives each of tps that has no leader the live replica whose log
-// contains those of all other live replicas. Nil means all partitions. Those without such a replica fail.
+// PrepareLongestElection returns the change that gives each of tps that has no leader the live replica that
+// [brokermeta.ChooseLog] chooses. Nil means all partitions. Those without such a replica fail.
 func PrepareLongestElection(ctx context.Context, admin Admin, tps []kafka.TopicPartition) (Change, error) {
 	a, ok := admin.(ByRequest)
 	if !ok {
@@ -37,23 +41,42 @@ func PrepareLongestElection(ctx context.Context, admin Admin, tps []kafka.TopicP
 	e = e.without(unclear)
 	c := Change{
 		Activity: "electing leaders",
-		InDoubt:  `the elections may have been held, and the replicas may be in another order: see "topics describe"`,
+		InDoubt:  `the elections may have been held, and the replicas may be in another order, or a reassignment may have another target: see "topics describe"`,
 		Apply: func(ctx context.Context, admin Admin) ([]Result, error) {
 			return admin.(ByRequest).electLongest(ctx, e, choices)
 		},
 	}
 	for _, choice := range choices {
-		plan := fmt.Sprintf("unclean election of %s: %s would lead; %v", choice.partition, humanize.Broker(choice.leader), choice.lengths)
+		plan := fmt.Sprintf("unclean election of %s: %s would lead; %v", choice.partition, humanize.Broker(choice.Leader), choice.lengths)
+		if len(choice.Diverged) > 0 {
+			plan += "; it has the latest leader epoch, and would cut the log on " + humanize.Brokers(choice.Diverged)
+		}
 		c.Steps = append(c.Steps, Result{Item: choice.partition.String(), Plan: plan})
 	}
 	if len(choices) > 0 {
 		c.Notes = []string{"an unclean election loses the records that only replicas which are down or have failed still have"}
+		c.Notes = append(c.Notes, divergenceWarnings(choices)...)
 	}
 	if len(unclear) > 0 {
 		names := slicesx.Map(unclear, func(r Result) string { return r.Item })
-		c.Notes = append(c.Notes, "no leader is elected for "+humanize.List(names)+", where no replica is known to have the longest log")
+		c.Notes = append(c.Notes, "no leader is elected for "+humanize.List(names)+", where that could lose records of a live replica")
 	}
 	return c, nil
+}
+
+// divergenceWarnings returns a warning for each broker that would lose records although it is live.
+func divergenceWarnings(choices []longestChoice) (warnings []string) {
+	cut := map[kafka.BrokerID][]kafka.TopicPartition{}
+	for _, c := range choices {
+		for _, id := range c.Diverged {
+			cut[id] = append(cut[id], c.partition)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(cut)) {
+		warnings = append(warnings, fmt.Sprintf("warning: the elected log does not contain that on broker %d, which loses its last records of %s; "+
+			"it does not know them to be committed, but they may have been acknowledged, so copy these folders on broker %[1]d first", id, humanize.List(cut[id])))
+	}
+	return warnings
 }
 
 // without returns e with the given failures in place of those partitions' elections.
@@ -74,19 +97,19 @@ func (a ByRequest) electLongest(ctx context.Context, e Election, confirmed []lon
 		return unclear, err
 	}
 	e = e.without(unclear)
-	leaders := map[kafka.TopicPartition]kafka.BrokerID{}
+	shown := map[kafka.TopicPartition]brokermeta.Choice{}
 	for _, c := range confirmed {
-		leaders[c.partition] = c.leader
+		shown[c.partition] = c.Choice
 	}
 	var reorder, restore []zkpaths.Reassignment
 	for _, c := range choices {
-		if id, ok := leaders[c.partition]; !ok || id != c.leader {
+		was, ok := shown[c.partition]
+		if unwarned := kafka.Without(c.Diverged, was.Diverged); !ok || was.Leader != c.Leader || len(unwarned) > 0 {
 			return nil, errkind.Refused.Errorf("refused: the replicas of %s have changed since they were compared; run the command again", c.partition)
 		}
 		if c.needsReordering() {
-			first := []kafka.BrokerID{c.leader}
-			reorder = append(reorder, zkpaths.Reassignment{Partition: c.partition, Replicas: append(first, kafka.Without(c.replicas, first)...)})
-			restore = append(restore, zkpaths.Reassignment{Partition: c.partition, Replicas: c.replicas})
+			reorder = append(reorder, zkpaths.Reassignment{Partition: c.partition, Replicas: reassignment.PutFirst(c.assignment, c.Leader)})
+			restore = append(restore, zkpaths.Reassignment{Partition: c.partition, Replicas: c.assignment.Target()})
 		}
 	}
 	if a.validateOnly {
@@ -94,12 +117,12 @@ func (a ByRequest) electLongest(ctx context.Context, e Election, confirmed []lon
 	}
 	results := slices.Clone(e.expected)
 	if err = a.reorder(ctx, reorder); err != nil {
-		results, err = nil, fmt.Errorf("no leader was elected, because the longest replica could not be put first: %w", err)
+		results, err = nil, fmt.Errorf("no leader was elected, because the chosen replica could not be put first: %w", err)
 	} else {
 		err = a.electChosen(ctx, e, choices, results)
 	}
 	if failed := a.reorder(ctx, restore); failed != nil && err == nil {
-		err = fmt.Errorf("the elections were held, but the replicas are not back in their order, so the new leader stays the preferred one: %w", failed)
+		err = fmt.Errorf("the elections were held, but the replicas are not back in their order, so the new leader stays the preferred one, even if a reassignment was to remove it: %w", failed)
 	}
 	return results, err
 }
@@ -138,8 +161,8 @@ func (a ByRequest) electChosen(ctx context.Context, e Election, choices []longes
 		switch id, ok := leaders[c.partition]; {
 		case !ok:
 			outcomes[item] = ResultOf(item, "", errors.New(`the election was held, but the brokers name no leader yet; see "topics describe"`))
-		case id != c.leader:
-			outcomes[item] = ResultOf(item, "", fmt.Errorf("broker %d was elected instead of broker %d, which must have begun to stop; copy that broker's folder %s before it starts again", id, c.leader, item))
+		case id != c.Leader:
+			outcomes[item] = ResultOf(item, "", fmt.Errorf("broker %d was elected instead of broker %d, which must have begun to stop; copy that broker's folder %s before it starts again", id, c.Leader, item))
 		}
 	}
 	for i, r := range results {

@@ -15,7 +15,7 @@ import (
 // records. Kafka's controller also has the empty broker create the folder again.
 //
 // The advice is therefore the same under every controller: bring back each disk that may have records, and then let
-// "elect unclean" take the longest log. Kafka's own unclean election would take the first replica, even an empty one.
+// "elect unclean" compare the logs. Kafka's own unclean election would take the first replica, even an empty one.
 // The instance of "run" that has emptied the ISR elects the member by itself if its folder returns.
 
 func (p partition) emptied() bool { return p.hasState() && p.State.Payload.Emptied() }

@@ -28,7 +28,7 @@ func TestAdviceForAnEmptyISR(t *testing.T) {
 		"the intact one is down":        {12, ids{13, 15}, underKafka, []string{"broker 15 can come back", mount, "of brokers 13 and 15 are gone for good", elect}},
 		"it is down under run":          {1000, ids{13, 15}, underRun, []string{"broker 15 can come back", mount, "all replicas are gone for good"}},
 		"the empty broker is down":      {12, ids{15, 11}, nil, []string{"broker 15 can come back", elect}},
-		"the disk is back":              {12, ids{13, 11}, nil, []string{"whichever has the longest log", elect}},
+		"the disk is back":              {12, ids{13, 11}, nil, []string{"whichever has the latest records", elect}},
 		"the disk is back, and is full": {12, ids{13, 11}, func(a answers) { a.fail(13, "two-0") }, []string{"repair /b", elect}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 type Elect struct {
 	Partitions []kafka.TopicPartition
 	Unclean    bool
-	First      bool // an unclean election takes the first live replica instead of the longest log
+	First      bool // an unclean election takes the first live replica instead of comparing the logs
 }
 
 func (c Elect) rehearse(r *rehearsal) {
@@ -65,9 +65,10 @@ func (r *rehearsal) electByRequest(c Elect) (results []events.ElectionResult) {
 }
 
 // electLongest puts the replica with the longest log first for the time of the election, as the live command does.
+// It reads no records, so it leaves out each partition for which they could make the command choose another replica.
 func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
 	var reorder, restore []events.ReassignmentRow
-	var leaderless, unknown, refused []kafka.TopicPartition
+	var leaderless, unknown, undecided, skipped []kafka.TopicPartition
 	named := slicesx.Set(c.Partitions)
 	r.state().EachPartition(func(known *statemachine.Partition) {
 		tp := known.TopicPartition
@@ -78,29 +79,42 @@ func (r *rehearsal) electLongest(c Elect) []events.ElectionResult {
 		}
 		leaderless = append(leaderless, tp)
 		candidates := r.candidates(p)
-		switch longest, ok := r.longest(tp, candidates); {
-		case !ok:
-			unknown = append(unknown, tp)
-		case longest == first(candidates):
-		case p.before.Reassigning():
-			refused = append(refused, tp)
-			why := brokermeta.CannotPutFirst(longest, candidates, reassignment.MayCancel(p.before.ReplicaAssignment, p.before.ISR, candidates))
-			r.fail("reassignment-in-progress", tp.String(), "elect unclean would refuse: "+why.Error(), "")
-		default:
-			head := []kafka.BrokerID{longest}
-			reorder = append(reorder, events.ReassignmentRow{Partition: tp, Target: append(head, kafka.Without(p.before.Replicas, head)...)})
-			restore = append(restore, events.ReassignmentRow{Partition: tp, Target: p.before.Replicas})
+		longest, ok := r.longest(tp, candidates)
+		emptied := p.before.hasState && p.before.Emptied()
+		// With an empty ISR, the first replica is often the empty one, and a shorter log can win by its leader epoch.
+		if mayDiverge := len(r.answers.Lengths(tp, candidates).Written()) > 1; emptied && (!ok || mayDiverge) {
+			undecided, skipped = append(undecided, tp), append(skipped, tp)
+			return
 		}
+		if !ok {
+			unknown = append(unknown, tp)
+			return
+		}
+		if longest == first(candidates) {
+			return
+		}
+		a := p.before.ReplicaAssignment
+		if err := brokermeta.CheckPutFirst(longest, candidates, a, p.before.ISR, slicesx.Filter(a.Replicas, r.running)); err != nil {
+			skipped = append(skipped, tp)
+			r.fail("reassignment-in-progress", tp.String(), "elect unclean would refuse: "+err.Error(), "")
+			return
+		}
+		reorder = append(reorder, events.ReassignmentRow{Partition: tp, Target: reassignment.PutFirst(a, longest)})
+		restore = append(restore, events.ReassignmentRow{Partition: tp, Target: a.Target()})
 	})
+	for _, tp := range undecided {
+		r.warn("unclean-election", tp.String(), "its ISR is empty, and the records decide which replica would lead, so the result leaves out its election",
+			"elect unclean --dry-run names the leader, and the replicas that would lose records")
+	}
 	if unknown != nil {
 		r.notChecked("which replica of "+humanize.List(unknown)+" has the longest log; the result assumes the first live one", "elect unclean --dry-run compares the logs")
 	}
-	if refused != nil { // the command goes on with the others
+	if skipped != nil { // the command goes on with the others
 		if len(named) == 0 {
 			c.Partitions = leaderless
 		}
-		isRefused := slicesx.Set(refused)
-		c.Partitions = slicesx.Filter(c.Partitions, func(tp kafka.TopicPartition) bool { return !isRefused[tp] })
+		isSkipped := slicesx.Set(skipped)
+		c.Partitions = slicesx.Filter(c.Partitions, func(tp kafka.TopicPartition) bool { return !isSkipped[tp] })
 		if len(c.Partitions) == 0 {
 			return nil
 		}

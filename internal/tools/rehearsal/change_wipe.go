@@ -63,14 +63,14 @@ func (r *rehearsal) couldLeadAtOnce(p *partition, ids []kafka.BrokerID) bool {
 		slices.ContainsFunc(read.State.Payload.ISR, func(id kafka.BrokerID) bool { return slices.Contains(ids, id) && r.cluster.Broker(id) == nil })
 }
 
-// judgeEmptied fails if a wiped broker may have records of p. With an empty ISR, any replica may have the longest log.
+// judgeEmptied fails if a wiped broker may have records of p. With an empty ISR, any replica may have the latest records.
 func (r *rehearsal) judgeEmptied(p *partition, wiped []kafka.BrokerID) {
 	const remedy = "before the wipe, start the brokers that have records, run elect unclean, and let the other replicas catch up"
 	holders := r.folders.holders(p.before.Replicas, p.TopicPartition)
 	kept := kafka.Without(holders, wiped)
 	switch lost := kafka.Without(holders, kept); {
 	case len(lost) == 0 && len(kept) > 0:
-		r.warn("would-wait-for-records", p.String(), "its ISR is empty, so it would stay offline; a disk that is not mounted may have its longest log",
+		r.warn("would-wait-for-records", p.String(), "its ISR is empty, so it would stay offline; a disk that is not mounted may have its latest records",
 			"if a disk of "+humanize.Brokers(wiped)+" is only unmounted, mount it and restart the broker instead; otherwise run elect unclean")
 	case len(lost) == 0:
 	case len(kept) == 0:
@@ -78,7 +78,7 @@ func (r *rehearsal) judgeEmptied(p *partition, wiped []kafka.BrokerID) {
 		p.unclean = false // the guard starts it empty, which is no second loss
 		r.fail(wouldErase, p.String(), "its ISR is empty, and its last records are on "+humanize.Brokers(lost), remedy)
 	default:
-		r.fail(wouldErase, p.String(), "its ISR is empty, and its longest log may be on "+humanize.Brokers(lost), remedy)
+		r.fail(wouldErase, p.String(), "its ISR is empty, and its latest records may be on "+humanize.Brokers(lost), remedy)
 	}
 }
 

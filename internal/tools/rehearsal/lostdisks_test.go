@@ -87,9 +87,9 @@ func TestWipeWithAnEmptyISR(t *testing.T) {
 	found(t, r, last)
 	equal(t, "{log-0:erased}", r.Destroys)
 	found(t, run(t, underKafka, Wipe{ids{12}}, asked(intact, emptyFolder(11))), last)
-	found(t, run(t, underKafka, Wipe{ids{12}}, Options{}), "error would-erase-records log-0: its longest log may be on broker 12")
+	found(t, run(t, underKafka, Wipe{ids{12}}, Options{}), "error would-erase-records log-0: its latest records may be on broker 12")
 	found(t, run(t, underGuard, Wipe{ids{11}}, asked(guards(true), intact, withheld(11))),
-		"warning would-wait-for-records log-0: a disk that is not mounted may have its longest log")
+		"warning would-wait-for-records log-0: a disk that is not mounted may have its latest records")
 }
 
 func TestFailoverEndsTheGuard(t *testing.T) {

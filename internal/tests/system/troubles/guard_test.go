@@ -72,7 +72,7 @@ func TestGuardOutlastsRun(t *testing.T) {
 		testenv.Eventually(c, "Kafka's controller has the folder created", func() bool { return len(c.folders(1, signal+"-0")) > 0 })
 		c.awaitState(signal, emptyISR)
 
-		c.follow(c.diagnose("offline-partition " + signal)[0], "gone for good: elect .* the longest log")
+		c.follow(c.diagnose("offline-partition " + signal)[0], "gone for good: elect .* the latest records")
 		c.awaitInSync()
 		c.wantHealthy()
 		p.restart().check()
