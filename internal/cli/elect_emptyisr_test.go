@@ -14,11 +14,18 @@ func (c staleReplicas) emptyISR() {
 	c.write(3, kgo.AllISRAcks())
 	c.kill(3, 4)
 	c.kill(4, 4)
+	c.clearISR("t")
+	c.restart(2, 3, 4)
+}
+
+// clearISR empties the ISR of each topic's partition, whose replicas must be down.
+func (c staleReplicas) clearISR(topics ...string) {
 	direct := c.byZnode()
-	direct.want(`zk set --yes /brokers/topics/t/partitions/0/state {"controller_epoch":1,"leader":-1,"version":1,"leader_epoch":20,"isr":[]}`, 0, "")
+	for _, topic := range topics {
+		direct.want("zk set --yes /brokers/topics/"+topic+`/partitions/0/state {"controller_epoch":1,"leader":-1,"version":1,"leader_epoch":20,"isr":[]}`, 0, "")
+	}
 	direct.want("zk rm --yes /controller", 0, "")
 	c.settle("topics describe -o json", `"isr": \[\]`)
-	c.restart(2, 3, 4)
 }
 
 func TestElectLongestWithAnEmptyISR(t *testing.T) {
@@ -50,6 +57,5 @@ func TestNoRouteDeletesAReplicaWhileTheISRIsEmpty(t *testing.T) {
 	direct.refuses("zk create --yes /admin/reassign_partitions "+back, 4, refusal)
 
 	// The advice must not be to cancel.
-	c.refuses(electLongest, 4, "during a reassignment; stop brokers 1 and 2,")
 	c.refuses(electLongest+" --first --dry-run", 0, "still adding.*; leave out --first")
 }

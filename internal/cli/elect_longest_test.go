@@ -139,11 +139,9 @@ func TestElectLongestNeedsEveryLiveReplica(t *testing.T) {
 	c.stdin = `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2,3,4]}]}`
 	c.want("reassign execute -", 0, "started")
 	c.settle("topics describe", "1,2,3,4")
-	c.refuses(electLongest, 4, "broker 3 has the longest log, but .* during a reassignment.* stop brokers 1.* 2")
-	c.want("reassign cancel --all", 0, "canceled")
-	c.settle("topics describe", " 2,3,4")
 	c.want(electLongest, 0, "^t-0  elected$")
 	c.wantEnd(3, 3)
+	c.settle("topics describe", " 1,2,3,4 ")
 }
 
 // The first leader has more records, but nobody has acknowledged them. The shorter log has one that was.

@@ -137,3 +137,30 @@ func TestDefaultTextForAnEmptyISR(t *testing.T) {
 		})
 	}
 }
+
+// Stopping a broker with records could hide that the logs diverge, and let a stale tail win.
+func TestElectionDuringAReassignmentStopsNoBrokerWithRecords(t *testing.T) {
+	const stop = "stop broker 12, which the reassignment puts before"
+	for name, c := range map[string]struct {
+		topic   string
+		endOn12 int64
+		want    string
+	}{
+		"the added broker runs":          {`{"0":[12,11,13]},"adding_replicas":{"0":[12]}`, 0, "!" + stop},
+		"it is down":                     {`{"0":[15,12,11,13]},"adding_replicas":{"0":[15]}`, 0, stop},
+		"it is down, and 12 has records": {`{"0":[15,12,11,13]},"adding_replicas":{"0":[15]}`, 50, "!" + stop},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g, o := healthy(), Options{}
+			moving := func(g tree) {
+				g.text("/brokers/topics/two", `{"version":2,"partitions":`+c.topic+`,"removing_replicas":{"0":[13]}}`)
+			}
+			answerScenario{znodes: two(ids{12, 11, 13}, -1, nil, moving), brokers: func(a answers) {
+				a.endTwoAt(12, c.endOn12)
+				a.endTwoAt(11, 100)
+				a.endTwoAt(13, 0)
+			}}.stage(g, &o)
+			expectText(t, mustCheck(t, g.Tree, o), "elect unclean --partition two-0", c.want)
+		})
+	}
+}

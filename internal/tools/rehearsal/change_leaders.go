@@ -53,7 +53,7 @@ func (c Elect) rehearse(r *rehearsal) {
 			r.fail("never-completes", name, "no replica can lead: "+s.Why, "start a broker that has the records; doctor names it")
 		case r.answered(name, res.RowError) && p.unclean:
 			r.warn("unclean-election", name, uncleanSays, "")
-			r.compareLogs(p)
+			r.compareLogs(p, c.First)
 		}
 	}
 }
@@ -154,8 +154,12 @@ func (r *rehearsal) longest(tp kafka.TopicPartition, candidates []kafka.BrokerID
 }
 
 // compareLogs warns if an unclean election has passed over a live replica with a longer log.
-func (r *rehearsal) compareLogs(p *partition) {
-	if lengths := r.answers.Lengths(p.TopicPartition, r.candidates(p)); lengths.Loss() != "" && p.now.Leader == lengths.Brokers[0] {
+func (r *rehearsal) compareLogs(p *partition, tookFirst bool) {
+	lengths := r.answers.Lengths(p.TopicPartition, r.candidates(p))
+	if lengths.Exact && !tookFirst {
+		return // the longest log has won, although the end of a reassignment may have moved the leader since
+	}
+	if lengths.Loss() != "" && p.now.Leader == lengths.Brokers[0] {
 		r.warn("shorter-log-wins", p.String(), lengths.Loss(), "")
 	}
 }

@@ -30,26 +30,44 @@ func TestUncleanElectionAmongLogsOfDifferentLengths(t *testing.T) {
 	}
 }
 
+// endsAt has brokers tell that both partitions of "pay" end at the given offsets, or else at 0.
+func endsAt(ends map[kafka.BrokerID]int64) Options {
+	return asked(func(c *brokermeta.Cluster) {
+		for i, b := range c.Brokers {
+			c.Brokers[i].Leaderless.Ends = map[kafka.TopicPartition]int64{pay0: ends[b.ID], {Topic: "pay", Partition: 1}: ends[b.ID]}
+		}
+	})
+}
+
 func TestUncleanElectionDuringAReassignment(t *testing.T) {
 	pay1 := kafka.TopicPartition{Topic: "pay", Partition: 1}
-	longestOn := func(id kafka.BrokerID) Options {
-		return asked(func(c *brokermeta.Cluster) {
-			for i := range c.Brokers {
-				c.Brokers[i].Leaderless.Ends = map[kafka.TopicPartition]int64{pay0: 200, pay1: 200}
-			}
-			c.Broker(id).Leaderless.Ends[pay0] = 300
-		})
-	}
-	const refusal = "error reassignment-in-progress pay-0: broker 13 has the longest log, but cannot be put first during a reassignment; "
-	named := Elect{Partitions: []kafka.TopicPartition{pay0}, Unclean: true}
+	named, only13 := Elect{Partitions: []kafka.TopicPartition{pay0}, Unclean: true}, endsAt(map[kafka.BrokerID]int64{13: 300})
 
-	lastDown := given(moving, without("/brokers/ids/11"), without("/controller"), state(pay0, -1, 11))
-	r := run(t, lastDown, named, longestOn(13))
-	found(t, r, refusal+"cancel that reassignment, or stop broker 12")
+	addedDown := without("/brokers/ids/14")
+	const refusal = "error reassignment-in-progress pay-0: broker 13 should lead, but cannot be put first during a reassignment that adds a broker which is down; "
+	lastDown := given(moving, addedDown, without("/brokers/ids/11"), without("/controller"), state(pay0, -1, 11))
+	r := run(t, lastDown, named, only13)
+	found(t, r, refusal+"start broker 14, or else cancel that reassignment, or else stop broker 12")
 	equal(t, "{}", r.Moves)
-	found(t, run(t, lastDown, named, longestOn(12)), "warning unclean-election pay-0")
+	found(t, run(t, lastDown, named, endsAt(map[kafka.BrokerID]int64{12: 300})), "warning unclean-election pay-0")
 
 	// With an empty ISR, the cancellation would be refused. The other partitions get their leaders.
-	r = run(t, given(moving, state(pay0, -1), state(pay1, -1)), Elect{Unclean: true}, longestOn(13))
-	found(t, r, refusal+"stop broker 12", "warning unclean-election pay-1")
+	r = run(t, given(moving, addedDown, state(pay0, -1), state(pay1, -1)), Elect{Unclean: true}, only13)
+	found(t, r, refusal+"start broker 14, or else stop broker 12", "warning unclean-election pay-1")
+
+	replacing13 := set("/brokers/topics/pay", `{"version":2,"partitions":{"0":[11,12,13],"1":[12,13,11]},"adding_replicas":{"0":[11]},"removing_replicas":{"0":[13]}}`)
+	r = run(t, given(replacing13, state(pay0, -1)), named, only13)
+	found(t, r, "warning unclean-election pay-0")
+	equal(t, "[11,12]", r.Moves["pay-0"].Replicas)
+}
+
+// The command may elect the shorter log for its leader epoch, and it never takes the first one unseen.
+func TestUncleanElectionWithAnEmptyISRNamesNoOtherLeader(t *testing.T) {
+	emptied, named := given(state(pay0, -1)), Elect{Partitions: []kafka.TopicPartition{pay0}, Unclean: true}
+	for _, o := range []Options{endsAt(map[kafka.BrokerID]int64{12: 200, 13: 300}), {}} {
+		r := run(t, emptied, named, o)
+		found(t, r, "warning unclean-election pay-0: the result leaves out its election")
+		equal(t, "{}", r.Moves)
+	}
+	equal(t, "13", run(t, emptied, named, endsAt(map[kafka.BrokerID]int64{13: 300})).Moves["pay-0"].LeaderAfter)
 }
