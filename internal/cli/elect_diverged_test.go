@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -57,6 +60,21 @@ func TestElectTheSuccessorOfACrashedLeader(t *testing.T) {
 			c.wantEnd(3, 3)
 		})
 	}
+}
+
+func TestElectRefusesALossThatItHasNotWarnedOf(t *testing.T) {
+	c := startStaleReplicas(t, "3.9")
+	c.crashWithATail(1)
+	c.clearISR("t")
+	c.restart(3)
+	admin := clusteradmin.ByRequest{Client: clusteradmin.ClientOf(c.Client(t, "")), Timeout: time.Minute}
+	confirmed, err := clusteradmin.PrepareLongestElection(t.Context(), admin, nil)
+	c.must(err)
+	c.restart(2)
+	if _, err := confirmed.Apply(t.Context(), admin); !strings.Contains(fmt.Sprint(err), "have changed since they were compared") {
+		t.Errorf("the election gives %v", err)
+	}
+	c.wantEnd(2, 6)
 }
 
 // Such logs can also be from an unclean election, with a high watermark that was stored before it.

@@ -97,6 +97,9 @@ func TestUncleanElectionTakesTheLongestLog(t *testing.T) {
 		r := inMemory(t, "2.6", time.Second)
 		defer time.Sleep(time.Minute) // clients end in the background
 		longer := r.leaveShorterFirst()
+		if note := r.plan("elect", "type=unclean").Note; !strings.HasPrefix(note, "An unclean election loses the records") {
+			t.Errorf("the plan lacks the command's notes, which also warn of diverged logs: %s", note)
+		}
 		r.do("elect", "type=unclean")
 		if state, _ := r.cluster.Leadership(kafka.TopicPartition{Topic: "t"}); state.Leader != longer {
 			t.Errorf("broker %d leads, want broker %d", state.Leader, longer)

@@ -33,7 +33,7 @@ func (c *cluster) holdAndRemount(run *testenv.Process, topics []string, meanwhil
 	for _, topic := range topics {
 		c.awaitState(topic, emptyISR)
 	}
-	program.RunController(c.T, c.zk.Addr(), 1001, "--take-over").AwaitMatch("msg=(ready)")
+	program.RunController(c.T, c.zk.Addr(), 1001, "--take-over", "--rack", "a").AwaitMatch("msg=(ready)")
 	run.Stop(testenv.Patience)
 	meanwhile()
 
@@ -79,7 +79,6 @@ func TestDoctorLeadsOutOfACrashAndALostDisk(t *testing.T) {
 
 // crashAndRecover kills the leader of some topics under load, has the guard hold them, and follows doctor. It returns the topics.
 func (c *cluster) crashAndRecover(whileHeld func(topic string)) []string {
-	run := c.takeOver()
 	topics := []string{"plain", compactedTopic, offsetsTopic}
 	c.create("plain", "2:1")
 	c.create(compactedTopic, "2:1", eagerCompaction...)
@@ -87,6 +86,7 @@ func (c *cluster) crashAndRecover(whileHeld func(topic string)) []string {
 	c.run("reassign", "execute", "--reassignment-json-file", c.plan(offsetsTopic, 2, 1), "--wait")
 	c.run("elect", "preferred", "--all")
 	c.awaitState(offsetsTopic, `"leader":2,`)
+	run := c.takeOver()
 	var counters []*counter
 	for _, topic := range topics {
 		counters = append(counters, c.count(topic))
