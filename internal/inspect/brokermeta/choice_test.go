@@ -44,6 +44,9 @@ func (d drawnLogs) HadEpochAt(id kafka.BrokerID, offset int64, epoch int32) (boo
 	if d.oldKafka {
 		return false, errors.New("too old")
 	}
+	if epoch < 0 { // a broker then skips its test
+		return true, nil
+	}
 	return int32(d.logs[id-1].records()[offset]-'a') == epoch, nil
 }
 
@@ -108,6 +111,8 @@ func TestChooseAmongDivergedLogs(t *testing.T) {
 		"it has cut one committed record":       {[]drawnLog{"000|00", "0022|"}, committed + ".*" + keep(2)},
 		"it has cut the only one":               {[]drawnLog{"0|00", "22|"}, committed + ".*" + keep(2)},
 		"only the third log shows it":           {[]drawnLog{"000|", "0022|", "00|000"}, committed + ".*" + keep(2)},
+		"an expired log comes before it":        {[]drawnLog{"00000|0", "---22|", "011|"}, committed + ".*" + keep(2)},
+		"the committed records have no epoch":   {[]drawnLog{"vv|00", "cc2|"}, committed + ".*" + keep(2)},
 		"the stored high watermark is still 0":  {[]drawnLog{"0000", "22|"}, all + "0.*" + keep(2)},
 		"the same, and compacted":               {[]drawnLog{"0000", "c2|"}, all + "0.*" + keep(2)},
 		"an expired partition's first writes":   {[]drawnLog{"--|000", "--1|"}, all + "2.*" + keep(2)},
@@ -145,6 +150,9 @@ func TestChooseRefusesACompactedLogWhoseEpochsAreUnknown(t *testing.T) {
 	got := drawnLogs{logs: []drawnLog{"00|00", "aabbb1|"}, oldKafka: true}.choose(true)
 	if !strings.Contains(got, "broker 2 has compacted offset 1, and does not tell its leader epoch: too old"+keep(2)) {
 		t.Error(got)
+	}
+	if got := (drawnLogs{logs: []drawnLog{"00|00", "222|"}, oldKafka: true}).choose(true); !strings.Contains(got, "would lose committed records") {
+		t.Errorf("without compaction: %s", got)
 	}
 	if got := (drawnLogs{logs: []drawnLog{"00|000", "aa01|"}, oldKafka: true}).choose(true); got != "broker 2 cuts [1]" {
 		t.Errorf("with a later record of the same epoch: %s", got)

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/report"
 	"github.com/zkcontroller/zkcontroller/internal/tests/system/program"
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
@@ -61,25 +62,27 @@ func (c *cluster) awaitDryRun(topic, pattern string) {
 }
 
 func TestDoctorLeadsOutOfACrashAndALostDisk(t *testing.T) {
-	t.Run("in place", func(t *testing.T) {
-		c := startForDivergence(t, "a", "b")
-		c.crashAndRecover(func(string) {})
-	})
+	topics := []string{"plain", compactedTopic, offsetsTopic}
+	t.Run("in place", func(t *testing.T) { startForDivergence(t, "a", "b").crashAndRecover(topics, func() {}) })
 	t.Run("reassigned", func(t *testing.T) {
 		c := startForDivergence(t, "a", "b", "c")
-		topics := c.crashAndRecover(func(topic string) { // the replica with the latest records is being removed
-			c.run("reassign", "execute", "--additional", "--reassignment-json-file", c.plan(topic, 3, 2))
-			c.awaitNode("/brokers/topics/"+topic, `"0":\[3,2,1\]`)
-		})
-		for _, topic := range topics {
-			c.awaitNode("/brokers/topics/"+topic, `"partitions":\{"0":\[3,2\]`)
+		awaitReplicas := func(pattern string) {
+			for _, topic := range topics {
+				c.awaitNode("/brokers/topics/"+topic, `"partitions":\{"0":\[`+pattern+`\]`)
+			}
 		}
+		c.crashAndRecover(topics, func() { // the replica with the latest records is to be removed
+			moves := slicesx.Map(topics, func(topic string) string { return `{"topic":"` + topic + `","partition":0,"replicas":[3,2]}` })
+			c.run("reassign", "execute", "--reassignment-json-file", c.file(`{"version":1,"partitions":[`+strings.Join(moves, ",")+`]}`))
+			awaitReplicas("3,2,1")
+		})
+		awaitReplicas("3,2")
 	})
 }
 
-// crashAndRecover kills the leader of some topics under load, has the guard hold them, and follows doctor. It returns the topics.
-func (c *cluster) crashAndRecover(whileHeld func(topic string)) []string {
-	topics := []string{"plain", compactedTopic, offsetsTopic}
+// crashAndRecover kills the leader of a plain, the compacted and the offsets topic under load, has the guard hold them,
+// and follows doctor.
+func (c *cluster) crashAndRecover(topics []string, whileHeld func()) {
 	c.create("plain", "2:1")
 	c.create(compactedTopic, "2:1", eagerCompaction...)
 	c.commit("plain")
@@ -108,11 +111,7 @@ func (c *cluster) crashAndRecover(whileHeld func(topic string)) []string {
 		n.stop()
 	}
 
-	c.holdAndRemount(run, topics, func() {
-		for _, topic := range topics {
-			whileHeld(topic)
-		}
-	})
+	c.holdAndRemount(run, topics, whileHeld)
 	for _, topic := range topics {
 		c.awaitDryRun(topic, "does not contain that on broker 2.* broker 1 would lead.* latest leader epoch")
 	}
@@ -137,7 +136,6 @@ func (c *cluster) crashAndRecover(whileHeld func(topic string)) []string {
 	for _, n := range counters {
 		n.check()
 	}
-	return topics
 }
 
 // Broker 1 has led on an empty disk under Kafka's controller, so its log has the latest leader epoch. In the compacted
