@@ -32,7 +32,7 @@ type tally struct {
 	lostAsStated int
 }
 
-// disks has the logs that are left, by partition and broker.
+// disks has the logs that are left, by partition and broker. Those on an unmounted disk count too.
 type disks map[kafka.TopicPartition]map[kafka.BrokerID][]byte
 
 func (c *audit) readDisks() disks {
@@ -41,7 +41,7 @@ func (c *audit) readDisks() disks {
 		if tp := r.TopicPartition; d[tp] == nil {
 			d[tp] = map[kafka.BrokerID][]byte{}
 			for _, id := range slicesx.Filter(slices.Collect(maps.Keys(c.hosts)), c.counts) {
-				d[tp][id] = c.log(id, tp)
+				d[tp][id] = append(c.log(id, tp), c.logIn(id, tp, unmountedSuffix)...)
 			}
 		}
 	}

@@ -103,7 +103,7 @@ func (s *site) forfeited() []*record {
 	}
 	return slicesx.Filter(s.expected(), func(r *record) bool {
 		if leader, works := leaders[r.TopicPartition]; works {
-			return !bytes.Contains(d[r.TopicPartition][leader], r.value)
+			return !bytes.Contains(s.log(leader, r.TopicPartition), r.value)
 		}
 		return len(d.holders(r)) == 0
 	})

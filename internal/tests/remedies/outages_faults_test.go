@@ -38,16 +38,37 @@ func (s *site) sufferFaults() {
 func (s *site) beginMove(m outageMove) {
 	tp := kafka.TopicPartition{Topic: m.topic}
 	s.fault(s.id(m.slow), "pause", tp.String())
-	args := []string{"reassign", "execute", "-", "--bootstrap-server", addressOf(s.brokers[0])}
+	var flags []string
 	if m.throttled {
-		args = append(args, "--throttle", "1MB")
+		flags = []string{"--throttle", "1MB"}
 	}
-	s.tell("reassign %s to %v; throttled: %v", tp, s.ids(m.to), m.throttled)
-	plan := zkpaths.EncodeReassignments([]zkpaths.Reassignment{{Partition: tp, Replicas: s.ids(m.to)}})
-	if stdout, stderr, code := s.call(plan, args...); code != 0 {
+	s.reassign([]zkpaths.Reassignment{{Partition: tp, Replicas: s.ids(m.to)}}, flags...)
+}
+
+func (s *site) reassign(moves []zkpaths.Reassignment, flags ...string) {
+	s.tell("reassign %v %v", moves, flags)
+	args := append([]string{"reassign", "execute", "-", "--bootstrap-server", addressOf(s.live()[0])}, flags...)
+	if stdout, stderr, code := s.call(zkpaths.EncodeReassignments(moves), args...); code != 0 {
 		s.t.Fatalf("the reassignment does not begin:\n%s%s", stdout, stderr)
 	}
 	s.settle()
+}
+
+// reassignLeaderless puts a spare broker, where there is one, in a broker's place in each partition without a leader.
+func (s *site) reassignLeaderless(id kafka.BrokerID) {
+	var moves []zkpaths.Reassignment
+	for _, tp := range s.partitions() {
+		target := s.assignment(tp)
+		place, spare := slices.Index(target, id), kafka.Without(s.live(), target)
+		held := s.leaderOf(tp) == kafka.NoLeader && tp.Topic != doomedTopic
+		if held && place >= 0 && len(spare) > 0 {
+			target[place] = spare[0]
+			moves = append(moves, zkpaths.Reassignment{Partition: tp, Replicas: target})
+		}
+	}
+	if moves != nil {
+		s.reassign(moves)
+	}
 }
 
 func addressOf(id kafka.BrokerID) string { return hostName(id) + ":9092" }
@@ -57,20 +78,22 @@ func (s *site) suffer(m outageFault) {
 	case powerFails:
 		s.losePower()
 	case runStops:
-		s.endTermOfRun(s.stopRun)
+		s.withoutLoss(s.stopRun)
 	case runCrashes:
-		s.endTermOfRun(s.killRun)
+		s.withoutLoss(s.killRun)
 	case runIsReplaced:
-		s.endTermOfRun(s.takeOver)
+		s.withoutLoss(s.takeOver)
+	case uncleanAllowed:
+		s.withoutLoss(func() { s.do("topics", "alter", s.plan.topics[0].name, "--set", "unclean.leader.election.enable=true") })
 	default:
 		s.sufferOnBroker(m)
 	}
 }
 
-// endTermOfRun fails if the next controller erases what the guard has saved.
-func (s *site) endTermOfRun(end func()) {
+// withoutLoss fails if a controller erases what the guard has saved, during a change or after it.
+func (s *site) withoutLoss(change func()) {
 	s.writeOff()
-	end()
+	change()
 	time.Sleep(untilNoticed)
 	if lost := s.forfeited(); lost != nil {
 		s.t.Fatalf("%s: controller %d has erased %s of %s", lostRecord, s.controllerID(), lost[0].value, lost[0].TopicPartition)
@@ -93,6 +116,10 @@ func (s *site) sufferOnBroker(m outageFault) {
 		s.shutDown(id)
 	case crashes:
 		s.endProcess(id, "crash")
+	case crashesWithTail:
+		s.crashWithTail(id)
+	case isReassigned:
+		s.withoutLoss(func() { s.reassignLeaderless(id) })
 	case freezes:
 		s.hang(id)
 		s.cutFromZooKeeper(id)
@@ -150,6 +177,26 @@ func (s *site) depose(id kafka.BrokerID) {
 	time.Sleep(untilNoticed)
 	if !slices.Contains(s.falseLeaders(tp), id) {
 		s.t.Fatalf("broker %d has given up %s by itself", id, tp)
+	}
+}
+
+// crashWithTail ends a leader whose logs have records that nobody has fetched. Those of the topics stay longer than its successor's.
+func (s *site) crashWithTail(id kafka.BrokerID) {
+	const tail = 5
+	time.Sleep(s.checkpoints) // until its high watermarks are stored
+	followers := kafka.Without(s.live(), ids{id})
+	for _, follower := range followers {
+		s.fault(follower, "pause")
+	}
+	if s.leaderOf(s.groupPartition()) == id {
+		_ = s.commitOffset() // it times out
+	}
+	for _, tp := range slices.Repeat(s.busyPartitions(), tail) {
+		_ = s.leaveInFlight(id, tp)
+	}
+	s.endProcess(id, "crash")
+	for _, follower := range followers {
+		s.fault(follower, "resume")
 	}
 }
 

@@ -2,19 +2,25 @@ package remedies
 
 import (
 	"fmt"
+	"math/rand"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
 // The outages of TestOrdinaryOutages happen under "run" with its defaults, and so with the guard against lost disks.
-// No step may leave the role to a broker.
+// Half of them have other faults, after which the guard holds partitions. No step may leave the role to a broker.
 func TestOrdinaryOutagesUnderRun(t *testing.T) {
 	for _, seed := range seedsToTry(t, 40, 1) {
 		inBubble(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
 			n := outageOf(seed)
 			n.underRun, n.readsLog = true, seed%3 == 0
+			if rng := rand.New(rand.NewSource(-seed)); rng.Intn(2) == 0 {
+				n.holdPartitions(rng)
+			}
 			beginShift(t, n, new(outageResult)).work()
 		})
 	}
@@ -41,25 +47,57 @@ func lastMember(kind faultKind, then ...outageFault) outage {
 	return guardedOutage(append([]outageFault{{stopsForPatching, 'b'}, {kind, 'a'}, {returns, 'b'}}, then...)...)
 }
 
+// afterTail lets leader a crash with a tail. Its successor b takes records, and returns unmounted. When a is back, the guard
+// empties the ISRs, also that of the group's offsets. Neither log contains the other, and the longer one is the wrong one.
+func afterTail(then ...outageFault) outage {
+	n := guardedOutage(slices.Concat([]outageFault{{crashesWithTail, 'a'}, {returnsUnmounted, 'b'}, {returns, 'a'}}, then)...)
+	n.offsets, n.checkpoints = "ab", time.Minute
+	return n.with(sparingHealthy)
+}
+
+// afterLostDisk leaves the only records on broker b, outside the emptied ISRs.
+func afterLostDisk(then ...outageFault) outage {
+	return lastMember(returnsEmpty, then...).with(sparingHealthy)
+}
+
+func sparingHealthy(n *outage) { n.sparesHealthy = true }
+
+// If run stops before its replacement starts, a broker is the controller in between, and has the missing folders created.
+var stopOfRun, newRun = outageFault{kind: runStops}, outageFault{kind: runIsReplaced}
+
 var guardedOutages = []struct {
 	name    string
 	sampled way
 	outage
 }{
 	{"the last ISR member returns empty", byLog, lastMember(returnsEmpty)},
-	{"it returns empty, and run stops", byDefaultText, lastMember(returnsEmpty, outageFault{kind: runStops})},
+	{"it returns empty, and run stops", byDefaultText, lastMember(returnsEmpty, stopOfRun)},
 	{"it returns empty, and run crashes", withoutProbe, lastMember(returnsEmpty, outageFault{kind: runCrashes})},
-	{"it returns empty, and run is replaced", 0, lastMember(returnsEmpty, outageFault{kind: runIsReplaced})},
+	{"it returns empty, and run is replaced", 0, lastMember(returnsEmpty, newRun)},
 	{"it returns empty, and the other replica stays down", 0, guardedOutage(outageFault{stopsForPatching, 'b'}, outageFault{returnsEmpty, 'a'})},
-	{"it returns empty, run stops, and the other replica crashes", 0, lastMember(returnsEmpty, outageFault{kind: runStops}, outageFault{crashes, 'b'})},
+	{"it returns empty, run stops, and the other replica crashes", 0, lastMember(returnsEmpty, stopOfRun, outageFault{crashes, 'b'})},
 	{"it returns empty, and the power fails", 0, lastMember(returnsEmpty, outageFault{kind: powerFails})},
 	{"it returns empty, and the other replica is gone", 0, lastMember(returnsEmpty, outageFault{goneForGood, 'b'})},
 	{"it returns unmounted", byDefaultText, lastMember(returnsUnmounted)},
-	{"it returns unmounted, and run stops", byPlan, lastMember(returnsUnmounted, outageFault{kind: runStops})},
-	{"it returns unmounted, and run is replaced", 0, lastMember(returnsUnmounted, outageFault{kind: runIsReplaced})},
+	{"it returns unmounted, and run stops", byPlan, lastMember(returnsUnmounted, stopOfRun)},
+	{"it returns unmounted, and run is replaced", 0, lastMember(returnsUnmounted, newRun)},
 	{"its log directory fills up", 0, lastMember(fillsLogDir)},
 	{"it restarts with a full log directory", byLog, lastMember(fillsLogDir, outageFault{stopsForPatching, 'a'}, outageFault{returns, 'a'})},
 	{"it loses a log directory", 0, lastMember(losesLogDir)},
+	{"a leader crashes with a tail, and its successor returns unmounted", 0, afterTail()},
+	{"after a tail, run is replaced", byDefaultText, afterTail(newRun)},
+	{"after a tail without a stored high watermark, run is replaced", 0, afterTail(newRun).with(func(n *outage) { n.checkpoints = 0 })},
+	{"after a tail, a broker is the controller for a moment", byLog, afterTail(stopOfRun, newRun)},
+	{"after a tail, a broker stays the controller", 0, afterTail(stopOfRun)},
+	{"after a tail, the crashed leader is reassigned, and run is replaced", 0, afterTail(outageFault{isReassigned, 'a'}, newRun)},
+	{"after a tail, the successor is reassigned, and run is replaced", byPlan, afterTail(outageFault{isReassigned, 'b'}, newRun)},
+	{"the empty replica is reassigned", byDefaultText, afterLostDisk(outageFault{isReassigned, 'a'})},
+	{"the intact replica is reassigned", 0, afterLostDisk(outageFault{isReassigned, 'b'})},
+	{"the empty replica is reassigned, and run is replaced", 0, afterLostDisk(outageFault{isReassigned, 'a'}, newRun)},
+	{"the empty replica is reassigned, and a broker stays the controller", 0, afterLostDisk(outageFault{isReassigned, 'a'}, stopOfRun)},
+	{"the empty replica is reassigned, and unclean elections are allowed", 0, afterLostDisk(outageFault{isReassigned, 'a'}, outageFault{kind: uncleanAllowed})},
+	{"a broker is the controller for a moment", 0, afterLostDisk(stopOfRun, newRun)},
+	{"a broker is the controller for a moment, and unclean elections are allowed", byPlan, afterLostDisk(stopOfRun, newRun, outageFault{kind: uncleanAllowed})},
 	{"five partitions lose both replicas", byPlan,
 		guardedOutage(outageFault{goneForGood, 'b'}, outageFault{returnsEmpty, 'a'}).with(withTopics("ab,ab,ab,ab,ab"))},
 	{"an only replica is gone for good", byPlan, guardedOutage(outageFault{goneForGood, 'b'}).with(withTopics("ab", "b"))},

@@ -277,6 +277,9 @@ func (o *onCall) actManually(k course, a report.Action, failed ids) {
 	switch a.Kind {
 	case report.StopBroker:
 		for _, id := range known {
+			if o.plan.sparesHealthy && o.isHealthy(id) {
+				o.fail(needlessStop, "%s stops broker %d: %s", k.Name, id, k.words)
+			}
 			o.shutDown(id)
 		}
 	case report.StartBroker:

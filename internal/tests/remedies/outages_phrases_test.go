@@ -16,7 +16,7 @@ var (
 	saysRepair      = regexp.MustCompile(`failed log directory .* repair`)
 	saysReplaceDisk = regexp.MustCompile(`^replace the disk, `)
 	expectsExitCode = regexp.MustCompile(`the exit code is 1`)
-	aboutMounts     = regexp.MustCompile(`on a disk that is not mounted`)
+	aboutMounts     = regexp.MustCompile(`a disk that is (now )?not mounted`)
 	saysTakeOver    = regexp.MustCompile(`start another instance with --take-over`)
 
 	saysCreateFolders    = regexp.MustCompile(`create the empty folders? (.*?) in a log directory`)

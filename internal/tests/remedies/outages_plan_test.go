@@ -5,6 +5,7 @@ import (
 	"math/rand"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/kafka"
@@ -25,6 +26,9 @@ type outage struct {
 
 	underRun bool // "zkcontroller run" takes over before the first topic is created
 	readsLog bool // the operator follows the remedies in the log of run before those of doctor
+
+	sparesHealthy bool          // no step may stop a broker that has nothing wrong with it
+	checkpoints   time.Duration // how often brokers store their high watermarks; by default too rarely for a crash to find one
 
 	probe       bool // doctor asks the brokers from the start
 	defaultText bool // the operator follows the default text in its order, and --all only when it says so
@@ -47,7 +51,7 @@ type outageMove struct {
 
 type outageFault struct {
 	kind   faultKind
-	victim rune // a power failure and the faults of run have none
+	victim rune // 0 if the fault is not that of one broker
 }
 
 type faultKind string
@@ -69,7 +73,10 @@ const (
 	newIDOldDisks    faultKind = "is replaced under a new id, with its disks"
 	newIDEmptyDisks  faultKind = "is replaced under a new id, with empty disks"
 
-	// No seed chooses these.
+	// outageOf never chooses these.
+	crashesWithTail  faultKind = "crashes with records that its followers lack"
+	isReassigned     faultKind = "is replaced by a reassignment in its partitions without a leader"
+	uncleanAllowed   faultKind = "unclean elections are allowed"
 	returnsUnmounted faultKind = "goes down, and is started with its disks unmounted"
 	returns          faultKind = "is started"
 	isDeposed        faultKind = "loses its session, and registers again after its first partition was reassigned"
@@ -193,4 +200,40 @@ func (n outage) someFaults(rng *rand.Rand) []outageFault {
 		all = append(all, outageFault{kind, victims[i]})
 	}
 	return all
+}
+
+// holdPartitions replaces the faults by some after which the guard holds the first partition, and by what can happen meanwhile.
+func (n *outage) holdPartitions(rng *rand.Rand) {
+	list, _, _ := strings.Cut(n.topics[0].replicas, ",")
+	replicas := []rune(list)
+	others, last := replicas[:len(replicas)-1], replicas[len(replicas)-1]
+
+	// An only replica leads without its disk, and doctor cannot cure that: see "A leader came back empty" in docs/lost-disks.md.
+	loss := oneOf(rng, returnsUnmounted, returnsUnmounted, returnsEmpty)
+	if n.hasOnlyReplica(last) {
+		loss = returnsEmpty
+	}
+	n.faults = nil
+	for _, letter := range others {
+		n.faults = append(n.faults, outageFault{oneOf(rng, crashesWithTail, crashesWithTail, stopsForPatching), letter})
+	}
+	n.faults = append(n.faults, outageFault{loss, last})
+	for _, letter := range others {
+		n.faults = append(n.faults, outageFault{returns, letter})
+	}
+
+	meanwhile := [][]outageFault{{{isReassigned, oneOf(rng, replicas...)}}, {{kind: runIsReplaced}}, {{kind: runStops}, {kind: runIsReplaced}}}
+	for _, i := range rng.Perm(len(meanwhile))[:1+rng.Intn(2)] {
+		n.faults = append(n.faults, meanwhile[i]...)
+	}
+	n.move = nil // the commands refuse to replace the reassignment of a held partition
+	n.sparesHealthy, n.checkpoints = true, oneOf(rng, 0, time.Minute)
+}
+
+func (n outage) hasOnlyReplica(broker rune) bool {
+	lists := strings.Split(n.offsets, ",")
+	for _, t := range n.topics {
+		lists = append(lists, strings.Split(t.replicas, ",")...)
+	}
+	return slices.Contains(lists, string(broker))
 }

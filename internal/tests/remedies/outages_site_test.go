@@ -45,6 +45,7 @@ type badDir struct {
 // newSite starts a healthy cluster with its topics, records and committed offsets.
 func newSite(t *testing.T, n outage) *site {
 	c := newTrial(t, circumstances{version: n.version})
+	c.checkpoints = n.checkpoints
 	s := &site{scene: scene{trial: c, brokers: brokerIDs[:n.brokers]}, plan: n,
 		hung: map[kafka.BrokerID]*brokernode.Brokers{}, badDirs: map[kafka.BrokerID]badDir{}, launched: map[kafka.BrokerID]time.Time{},
 		unmounted: map[kafka.BrokerID]bool{}}
@@ -105,6 +106,11 @@ func (s *site) machines() ids { return slices.Sorted(maps.Keys(s.hosts)) }
 
 // runs reports whether a broker has a process, even one that hangs.
 func (s *site) runs(id kafka.BrokerID) bool { return s.up(id) || s.hung[id] != nil }
+
+func (s *site) isHealthy(id kafka.BrokerID) bool {
+	_, hasBadDir := s.badDirs[id]
+	return s.up(id) && s.registered(id) && !hasBadDir && !s.unmounted[id]
+}
 
 // boot starts the brokers that have no process.
 func (s *site) boot(brokers ...kafka.BrokerID) {

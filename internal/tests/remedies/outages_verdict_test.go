@@ -25,6 +25,7 @@ const (
 	failedCommand outageFailure = "FAILED"
 	notCured      outageFailure = "NOT CURED"
 	lostGuard     outageFailure = "GUARD LOST"
+	needlessStop  outageFailure = "HEALTHY BROKER STOPPED"
 	unknownAdvice outageFailure = "UNKNOWN"
 )
 

@@ -107,9 +107,12 @@ func (c *trial) consumeAt(leader kafka.BrokerID, tp kafka.TopicPartition) ([]byt
 }
 
 // log returns a replica's only segment, also if its broker is down.
-func (c *trial) log(id kafka.BrokerID, tp kafka.TopicPartition) []byte {
+func (c *trial) log(id kafka.BrokerID, tp kafka.TopicPartition) []byte { return c.logIn(id, tp, "") }
+
+// logIn is log for the directories whose paths have a suffix.
+func (c *trial) logIn(id kafka.BrokerID, tp kafka.TopicPartition, suffix string) []byte {
 	for _, dir := range c.hosts[id].options.LogDirs {
-		if data, err := os.ReadFile(filepath.Join(dir, tp.String(), "00000000000000000000.log")); err == nil {
+		if data, err := os.ReadFile(filepath.Join(dir+suffix, tp.String(), "00000000000000000000.log")); err == nil {
 			return data
 		}
 	}
