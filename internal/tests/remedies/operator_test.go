@@ -260,7 +260,7 @@ func (c *trial) cure(r doctor.Report) {
 		case c.refusedLongest && !slices.Contains(c.flags, "--probe"): // with the lengths, doctor can do what the refusal asks for
 			c.flags = append(c.flags, "--probe")
 		case c.combined && c.controllerHangs(): // which the znodes need not show; the command has now shown it
-			c.typeIn(report.Command("zk", "delete", zkpaths.Controller, "--zookeeper", c.address), c.dir)
+			c.replaceController()
 			c.settle()
 		case c.combined && done > 0: // the remedy of one trouble has outdated that of another, and the plan says so
 		default:

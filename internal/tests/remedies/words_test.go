@@ -275,10 +275,15 @@ func (c *trial) doByHand(a alternative, action report.Action) {
 			c.correct(action.Path, strings.Contains(a.words, "raise leader_epoch"))
 		}
 	case report.ElectController:
-		c.typeIn(report.Command("zk", "delete", zkpaths.Controller, "--zookeeper", c.address), c.dir)
+		c.replaceController()
 	default:
 		c.t.Fatalf("UNKNOWN: how to %s without a command", action.Kind)
 	}
+}
+
+// replaceController stands in for a takeover, since the controller of usurp only looks like "run". It has no guard to lose.
+func (c *trial) replaceController() {
+	c.typeIn(report.Command("zk", "delete", zkpaths.Controller, "--force", "--zookeeper", c.address), c.dir)
 }
 
 func (a alternative) stops(id kafka.BrokerID) bool {
