@@ -154,3 +154,24 @@ func TestRehearsalOfAWipeReportsWhatTheStepForesees(t *testing.T) {
 		})
 	}
 }
+
+// The guard lets an only replica lead without its disk, so it takes records on the bare mount point. Mounting the disk hides them.
+func TestMountForAHeldPartitionSavesTheRecordsOfAnOnlyReplica(t *testing.T) {
+	inBubble(t, "t0 is held, and t1 has one replica", func(t *testing.T) {
+		n := lastMember(returnsUnmounted).with(withTopics("ab", "a"))
+		n.probe = true
+		s := beginShift(t, n, new(outageResult))
+		id, only := s.id('a'), kafka.TopicPartition{Topic: "t1"}
+		if len(s.log(id, only)) == 0 {
+			t.Fatalf("%s has taken no record without its disk", only)
+		}
+		courses := coursesOf(s.stepsOf(s.diagnose())[0])
+		i := slices.IndexFunc(courses, s.applies)
+		if i < 0 || !aboutMounts.MatchString(courses[i].condition) {
+			t.Fatal("the first step does not mount the disk")
+		}
+		if k := courses[i]; !k.saves(id, only) {
+			t.Errorf("the step hides the new records of %s, and has nobody copy them first: %s", only, k.words)
+		}
+	})
+}

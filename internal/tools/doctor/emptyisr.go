@@ -56,7 +56,7 @@ func (c *check) addEmptied(ps []partition) {
 		return c.eligible.Registered(id) && c.answers.Broker(id).FailedLogDirs() == nil
 	})
 	// A broker that is down more likely has its records than one that runs without them.
-	d.courses = slicesx.Map(slices.Concat(c.bringBack(others, ps), mountEach(running, newcomers, ps)), course.thenRerun)
+	d.courses = slicesx.Map(slices.Concat(c.bringBack(others, ps), c.mountEach(running, newcomers, ps)), course.thenRerun)
 	if c.candidates(ps[0]) == nil {
 		c.giveUpAllReplicas(d, ps)
 		return
@@ -86,10 +86,10 @@ func (c *check) bringBack(brokers ids, ps []partition) []course {
 
 // mountEach returns a course for each running broker that lacks the records, with the newcomers last.
 // Only the reader knows whether such a disk still exists.
-func mountEach(running, newcomers ids, ps []partition) (all []course) {
+func (c *check) mountEach(running, newcomers ids, ps []partition) (all []course) {
 	added, established := split(running, func(id kafka.BrokerID) bool { return slices.Contains(newcomers, id) })
 	for _, id := range slices.Concat(established, added) {
-		k := mountAgain(id, ps)
+		k := c.mountAgain(id, ps)
 		k.open = true
 		if slices.Contains(added, id) {
 			k.when = disksKept(humanize.Broker(id)+", which a reassignment is only adding, had already copied the records to a disk that is now not mounted or not in log.dirs", ids{id}, ps...)

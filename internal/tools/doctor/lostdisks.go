@@ -30,7 +30,7 @@ func (f *facts) withheldMembers(p partition) ids {
 // remount adds the alternatives for withheld members whose folders still exist.
 func (c *check) remount(d draft, ps []partition) {
 	for _, id := range c.withheldMembers(ps[0]) {
-		d.courses = append(d.courses, mountAgain(id, ps).thenRerun())
+		d.courses = append(d.courses, c.mountAgain(id, ps).thenRerun())
 	}
 }
 
