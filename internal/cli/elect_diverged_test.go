@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -11,6 +14,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
 	"github.com/zkcontroller/zkcontroller/kafka"
+	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
 const keepLatest = "broker 3 has the latest leader epoch, so keep its log unless it has once led empty or uncleanly"
@@ -75,6 +79,27 @@ func TestElectRefusesALossThatItHasNotWarnedOf(t *testing.T) {
 		t.Errorf("the election gives %v", err)
 	}
 	c.wantEnd(2, 6)
+}
+
+func TestInterruptedElectionRestoresTheOrder(t *testing.T) {
+	c := startStaleReplicas(t, "3.9")
+	c.leaveShorterFirst()
+	admin := clusteradmin.ByRequest{Client: clusteradmin.ClientOf(c.Client(t, "")), Timeout: time.Minute}
+	confirmed, err := clusteradmin.PrepareLongestElection(t.Context(), admin, nil)
+	c.must(err)
+	c.must(c.FailRequests(zktest.Requests{API: "ElectLeaders"}, "NOT_CONTROLLER"))
+	ctx, interrupt := context.WithCancel(t.Context())
+	var interrupting sync.WaitGroup
+	interrupting.Go(func() {
+		defer interrupt()
+		_ = c.AwaitHits(ctx, "ElectLeaders", 1) // without a hit, the test fails below
+	})
+	_, err = confirmed.Apply(ctx, admin)
+	interrupt()
+	interrupting.Wait()
+	if replicas, _ := c.Replicas("t", 0); err == nil || !slices.Equal(replicas, []kafka.BrokerID{2, 3, 4}) {
+		t.Errorf("the replicas are %v, and the error is %v", replicas, err)
+	}
 }
 
 // Such logs can also be from an unclean election, with a high watermark that was stored before it.

@@ -121,10 +121,20 @@ func (a ByRequest) electLongest(ctx context.Context, e Election, confirmed []lon
 	} else {
 		err = a.electChosen(ctx, e, choices, results)
 	}
-	if failed := a.reorder(ctx, restore); failed != nil && err == nil {
-		err = fmt.Errorf("the elections were held, but the replicas are not back in their order, so the new leader stays the preferred one, even if a reassignment was to remove it: %w", failed)
+	return results, errors.Join(err, a.restore(ctx, restore))
+}
+
+// restore brings back the order of replicas, or the targets of reassignments. It outlasts an interrupt, because
+// another run of the command could not know them.
+func (a ByRequest) restore(ctx context.Context, targets []zkpaths.Reassignment) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.Timeout)
+	defer cancel()
+	err := a.reorder(ctx, targets)
+	if err == nil || errors.Is(err, kafka.UnsupportedVersion) { // such a controller has changed no order
+		return nil
 	}
-	return results, err
+	return fmt.Errorf(`the chosen replicas may still come first, and stay even if a reassignment was to remove them: %w; to undo that, give this plan to "reassign execute --additional": %s`,
+		err, zkpaths.EncodeReassignments(targets))
 }
 
 // reorder changes the order of replicas.
@@ -134,7 +144,7 @@ func (a ByRequest) reorder(ctx context.Context, moves []zkpaths.Reassignment) er
 	}
 	results, err := a.StartMoves(ctx, moves)
 	if i := slices.IndexFunc(results, func(r Result) bool { return r.Error != "" }); err == nil && i >= 0 {
-		return fmt.Errorf("%s: %s", results[i].Item, results[i].Error)
+		return fmt.Errorf("%s: %w", results[i].Item, results[i].err)
 	}
 	return err
 }
