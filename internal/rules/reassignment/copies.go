@@ -26,7 +26,7 @@ func CheckCopies(now kafka.ReplicaAssignment, isr []kafka.BrokerID, live func(ka
 		}
 	}
 	p := &statemachine.Partition{Assignment: now, HasLeadership: true}
-	p.Leader, p.ISR = kafka.NoLeader, isr // only the ISR matters
+	p.ISR = isr
 	return CheckLeader(c, p, next)
 }
 

@@ -105,7 +105,7 @@ func CheckLeader(c *statemachine.Context, p *statemachine.Partition, next kafka.
 	if !p.HasLeadership {
 		return nil
 	}
-	if p.Emptied() {
+	if len(p.ISR) == 0 { // also beside a leader, as after an edit by hand
 		return checkEmptied(p, next)
 	}
 	kept := keptAtOnce(next, p.ISR)
