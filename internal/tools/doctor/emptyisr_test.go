@@ -138,6 +138,32 @@ func TestDefaultTextForAnEmptyISR(t *testing.T) {
 	}
 }
 
+// The command asks before it cuts a log, which it cannot do if it reads its partitions from a pipe.
+func TestElectionOfSeveralEmptyISRsCanAsk(t *testing.T) {
+	g, o := healthy(), Options{}
+	answerScenario{znodes: func(g tree) {
+		g.Topic("two", ids{13, 11}, ids{13, 11})
+		g.State("two", 0, -1)
+		g.State("two", 1, -1)
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "elect unclean --partition two-0 --partition two-1", "!--path-to-json-file")
+}
+
+// Below protocol version 2.4, no target can be replaced.
+func TestElectionDuringAnOldReassignmentStopsTheEmptyBrokerAhead(t *testing.T) {
+	g, o := healthy(), Options{}
+	moving := func(g tree) {
+		g.text("/brokers/topics/two", `{"version":1,"partitions":{"0":[12,11,13]}}`)
+		g.text(request, `{"version":1,"partitions":[{"topic":"two","partition":0,"replicas":[12,11]}]}`)
+	}
+	answerScenario{znodes: two(ids{12, 11, 13}, -1, nil, moving), brokers: func(a answers) {
+		a.endTwoAt(12, 0)
+		a.endTwoAt(11, 100)
+		a.endTwoAt(13, 0)
+	}}.stage(g, &o)
+	expectText(t, mustCheck(t, g.Tree, o), "stop broker 12, which the reassignment puts before")
+}
+
 // Stopping a broker with records could hide that the logs diverge, and let a stale tail win.
 func TestElectionDuringAReassignmentStopsNoBrokerWithRecords(t *testing.T) {
 	const stop = "stop broker 12, which the reassignment puts before"
