@@ -200,6 +200,7 @@ func TestElectRefusesOnlyThePartitionWhoseAddedBrokerIsDown(t *testing.T) {
 
 	const refusal = "broker 3 should lead, but cannot be put first .* start broker 5, or else stop broker 2, .* first copy the folder t-0 on broker 2"
 	c.want("elect unclean --all", 5, "^t-0 +failed +"+refusal+"\nu-0 +elected")
+	c.must(c.AwaitISR(t.Context(), "u", 0, 2, 3)) // or the znodes would change during the refusal
 	c.refusesWithoutOfferingFirst(refusal)
 	c.restart(added)
 	c.want(electLongest, 0, "^t-0  elected$")
