@@ -55,22 +55,59 @@ func TestUncleanElectionWaitsForTheRecordsOfAStoppedBroker(t *testing.T) {
 	s.wantState("after their return", gone0, 3, 3)
 }
 
+// With a failed log directory, a broker cannot tell that it has no records.
 func TestUncleanElectionPassesOverAReplicaThatIsBeingAdded(t *testing.T) {
-	s := withEmptyISR(t)
-	s.startInTurn(4)
-	s.Lagging[1], s.Lagging[2], s.Lagging[4] = true, true, true
-	s.reassignGone(4, 3)
-	s.describeDisksLate(4)
-	s.allowUncleanElections()
-	s.wantState("with the new replica first", gone0, 3, 3)
+	for _, mayHaveRecords := range []bool{false, true} {
+		s := withEmptyISR(t)
+		s.disks.hasRecords[4] = mayHaveRecords
+		s.startInTurn(4)
+		s.Lagging[1], s.Lagging[2], s.Lagging[4] = true, true, true
+		s.reassignGone(4, 3)
+		s.describeDisksLate(4)
+		s.allowUncleanElections()
+		s.wantState("with the new replica first", gone0, 3, 3)
+	}
 }
 
-func TestUncleanElectionNeedsNoRecordsIfNobodyHasAny(t *testing.T) {
+// The ISR is emptied only once a replica with records is up.
+func TestUncleanElectionWaitsWhileTheLastMemberLacksItsFolder(t *testing.T) {
+	s := newScripted(t)
+	s.disks.hasRecords[3] = true
+	s.Lagging[1], s.Lagging[2], s.Lagging[4] = true, true, true
+	s.killInTurn(3)
+	s.emptyLastMember(2)
+	s.describeDisksLate(2)
+	s.startInTurn(4)
+	s.reassignGone(1, 4)
+	s.allowUncleanElections()
+	s.describeDisksLate(1, 2, 4)
+	s.wantState("while the records are offline", gone0, noLeader, 1)
+	s.startInTurn(3)
+	s.describeDisksLate(3)
+	s.wantState("after their return", gone0, 3, 3)
+}
+
+func TestUncleanElectionTakesAnAddedReplicaWithTheOnlyRecords(t *testing.T) {
+	s := newScripted(t)
+	s.startInTurn(4)
+	s.Lagging[1], s.Lagging[2], s.Lagging[3], s.Lagging[4] = true, true, true, true
+	s.reassignGone(1, 2, 3, 4)
+	s.disks.hasRecords[4] = true
+	s.emptyLastMember(2, 3, 4)
+	s.describeDisksLate(2, 3, 4)
+	s.allowUncleanElections()
+	s.wantState("before the last member has answered", gone0, noLeader)
+	s.describeDisksLate(1)
+	s.wantState("after all answers", gone0, 4, 4)
+}
+
+// With tiered storage, the records may all be remote, and only some of these replicas may know of them.
+func TestUncleanElectionTakesNoneOfSeveralEmptyReplicas(t *testing.T) {
 	s := withRecreatedFolder(t)
 	s.disks.hasRecords[3] = false
 	s.allowUncleanElections()
 	s.describeDisksLate(1, 2, 3)
-	s.wantState("after all answers", gone0, 1, 1)
+	s.wantState("after all answers", gone0, noLeader)
 }
 
 func TestEmptyISRAsksNobodyWithoutUncleanElections(t *testing.T) {

@@ -13,10 +13,11 @@ import (
 // The disk may only be unmounted, so the controller that has emptied an ISR still counts its last member as in sync.
 // That must not outlast the term: a controller without the guard lets the broker create an empty folder.
 
-// Records is what the guard knows of the replicas of partitions with an emptied ISR. A folder proves nothing there: an
-// earlier controller, or a reassignment, may have had it created. So an automatic unclean election waits for Records.
+// Records is what the guard knows of the replicas of a partition whose ISR is empty, or has a member without a folder.
+// Another replica's folder proves nothing: an earlier controller, or a reassignment, may have had it created. So an
+// automatic unclean election waits for Records.
 type Records interface {
-	// MayLead reports whether r has said that it may have records, or no replica has any.
+	// MayLead reports whether r has said that it may have records.
 	MayLead(r Replica) bool
 	// Await has the replicas of p asked, and its election repeated when they answer.
 	Await(p *Partition)
@@ -24,7 +25,10 @@ type Records interface {
 
 // awaitsRecords reports whether an election of p under s is one that waits for Records.
 func (c *Context) awaitsRecords(p *Partition, s Strategy) bool {
-	return c.Records != nil && s == OfflineElection && p.Emptied()
+	if c.Records == nil || s != OfflineElection {
+		return false
+	}
+	return p.Emptied() || slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return c.folderMissing(p, id) })
 }
 
 // Emptied reports whether the partition has a state, and that has neither a leader nor a member of the ISR.

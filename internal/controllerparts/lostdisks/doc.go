@@ -11,7 +11,7 @@
 //  3. The replica is released when another one leads without it, or when all others say that they have no records.
 //  4. If it is the last member of the ISR and another replica may have records, it leaves the ISR, so that a controller
 //     without the guard does not elect it either (statemachine/emptyisr.go).
-//  5. If unclean elections are allowed, only a replica that may have records wins one from such an ISR (unclean.go).
+//  5. If unclean elections are allowed, only a replica that may have records wins one meanwhile (unclean.go).
 //
 // A failed log directory may hold the folder. Kafka then creates no other, and the partition heals with the repair, under
 // any controller. So the last member of an ISR neither starts empty nor leaves the ISR while its broker has one.
