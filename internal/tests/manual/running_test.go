@@ -116,7 +116,7 @@ func (s *site) replaceWhileGuarding() {
 		s.expectAllRecords("an election during the replacement")
 	}
 	s.awaitOutput("zkcontroller doctor --confirm 0", "... end offset 100 on broker 2 ... replicas-missing ...")
-	election := regexp.MustCompile("`(zkcontroller elect .*?)HOST:PORT`").FindStringSubmatch(Section(s.T, running, "Guard against lost disks"))
+	election := regexp.MustCompile("`(zkcontroller elect .*?)HOST:PORT`").FindStringSubmatch(Section(s.T, "docs/lost-disks.md", "A partition is held"))
 	if election == nil {
 		s.Fatal("the page has no command that elects the replica with the records")
 	}
