@@ -7,8 +7,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
-const tieredSystem = "remote.log.storage.system.enable"
-
 // FatalSettings returns the settings that only the brokers' answers show to be fatal. A broker without
 // tiered storage exits at startup if any topic enables it, even a topic of which it has no replica.
 func (c *Cluster) FatalSettings(zk *zkmeta.Cluster) (all []zkmeta.FatalSetting) {
@@ -20,7 +18,7 @@ func (c *Cluster) FatalSettings(zk *zkmeta.Cluster) (all []zkmeta.FatalSetting) 
 		t := &zk.Topics[i]
 		if on, _ := kafka.ParseBool(t.Config.Payload[kafka.RemoteStorage]); on {
 			all = append(all, zkmeta.FatalSetting{Path: zkpaths.TopicConfigPath(t.Name), Key: kafka.RemoteStorage,
-				Why: "true needs " + tieredSystem + "=true in server.properties", Brokers: lacking})
+				Why: "true needs " + zkmeta.TieredSystem + "=true in server.properties", Brokers: lacking})
 		}
 	}
 	return all
@@ -32,7 +30,7 @@ func (c *Cluster) withoutTieredStorage() (lacking []kafka.BrokerID) {
 		return nil
 	}
 	for _, b := range c.Brokers {
-		value, _ := b.Static(tieredSystem)
+		value, _ := b.Static(zkmeta.TieredSystem)
 		on, known := kafka.ParseBool(value)
 		if known && !on && b.Release.AtLeast(configkeys.TopicKeySince(kafka.RemoteStorage)) {
 			lacking = append(lacking, b.ID)

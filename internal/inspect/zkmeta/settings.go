@@ -13,6 +13,9 @@ import (
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
 
+// TieredSystem is the broker key without which a broker does not start if a topic has tiered storage.
+const TieredSystem = "remote.log.storage.system.enable"
+
 // FatalSetting is a value below /config over which a broker exits at startup.
 // A running broker only logs it, so it stays unnoticed until the next restart.
 type FatalSetting struct {

@@ -96,7 +96,7 @@ func (t *topic) outgrewFormat(config map[string]string) bool {
 func (b *builder) accountSettings() {
 	a, t := &b.result.Account, &b.settingsTally
 	say(&a.Known, len(t.configured) > 0, "from the backup, the settings of %s", humanize.Counted(len(t.configured), "topic"))
-	say(&a.Known, len(t.tiered) > 0, "tiered storage, which stays on for %s; the brokers need %s=true", topicList(t.tiered), retention.TieredSystem)
+	say(&a.Known, len(t.tiered) > 0, "tiered storage, which stays on for %s; the brokers need %s=true", topicList(t.tiered), zkmeta.TieredSystem)
 	say(&a.Guessed, b.hasTracesOfTiering(), "that topics without a sign of tiered storage on the disks do not use it")
 	say(&a.Guessed, len(t.reformatted) > 0, "%s=0.11.0 for %s, whose records have a newer format than the backup says", messageFormat, topicList(t.reformatted))
 	say(&a.Guessed, t.transactionMinISR > 0, "%s=%d for %s; set it to the brokers' transaction.state.log.min.isr if that differs", minISR, t.transactionMinISR, kafka.TransactionTopic)

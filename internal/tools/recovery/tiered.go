@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/zkcontroller/zkcontroller/internal/inspect/logscan"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 )
 
@@ -85,6 +86,6 @@ func (b *builder) settingsObstacles() []Obstacle {
 		return nil
 	}
 	return []Obstacle{{Cause: topicList(t.atRisk) + " may have records in tiered storage, but the scans do not show whether the brokers still use it", Choices: []Choice{
-		{When: "if the brokers' files have " + retention.TieredSystem + "=true (otherwise they would not start)", Flags: []string{"--tiered-storage", "on"}},
+		{When: "if the brokers' files have " + zkmeta.TieredSystem + "=true (otherwise they would not start)", Flags: []string{"--tiered-storage", "on"}},
 		{When: "if they do not (otherwise the remote records would be lost)", Flags: []string{"--tiered-storage", "off"}}}}}
 }

@@ -25,9 +25,6 @@ const (
 // RemoteMetadataTopic lists the segments in the remote tier, which are lost without its records.
 const RemoteMetadataTopic = "__remote_log_metadata"
 
-// TieredSystem is the broker key without which a broker does not start if a topic has tiered storage.
-const TieredSystem = "remote.log.storage.system.enable"
-
 // Options has what the operator has said.
 type Options struct {
 	// RestoreRetention installs the backup's retention and cleanup policy, which may delete records.

@@ -13,7 +13,6 @@ import (
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/node/errkind"
 	"github.com/zkcontroller/zkcontroller/internal/tools/clusteradmin"
-	"github.com/zkcontroller/zkcontroller/internal/tools/retention"
 	"github.com/zkcontroller/zkcontroller/kafka"
 )
 
@@ -110,7 +109,7 @@ func (r *Restore) askBrokers(ctx context.Context, live *zkmeta.Cluster, old *zkm
 		was, is := r.Snapshot.Broker(b.ID), live.Broker(b.ID)
 		v := &view{address: b.Address, steady: was != nil && is != nil && was.Stat.Czxid == is.Stat.Czxid,
 			metadata: map[int32]kmsg.MetadataResponseTopicPartition{}, logs: map[int32]bool{}}
-		tiered, _ := kafka.ParseBool(b.Settings.Value[retention.TieredSystem].Value)
+		tiered, _ := kafka.ParseBool(b.Settings.Value[zkmeta.TieredSystem].Value)
 		v.untiered = b.Settings.Known && !tiered || b.Release.Less(kafka.ProtocolVersion{Major: 3, Minor: 5})
 		all[b.ID] = v
 		for _, log := range b.Replicas() {

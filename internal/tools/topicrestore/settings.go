@@ -66,7 +66,7 @@ func (r *Restore) tiered(ctx context.Context, p *plan, inSnapshot bool) (bool, e
 	decided := r.Settings.Tiered
 	for _, id := range slices.Sorted(maps.Keys(p.views)) {
 		if p.views[id].untiered && decided != nil && *decided {
-			return false, refuse("broker %d lacks %s=true, and would not start again; leave out --tiered-storage", id, retention.TieredSystem)
+			return false, refuse("broker %d lacks %s=true, and would not start again; leave out --tiered-storage", id, zkmeta.TieredSystem)
 		}
 	}
 	if decided != nil {
