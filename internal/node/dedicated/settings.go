@@ -13,6 +13,7 @@ import (
 	"github.com/zkcontroller/zkcontroller/controller"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/controllerparts/settings"
+	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
 	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/role"
 	"github.com/zkcontroller/zkcontroller/internal/rules/setting"
@@ -73,7 +74,7 @@ func (a *adoption) update(brokers []brokerFacts) {
 	if choose(a, brokers, "leader.imbalance.check.interval.seconds", &seconds, parseWhole) {
 		c.ImbalanceCheck = time.Duration(seconds) * time.Second
 	}
-	choose(a, brokers, "remote.log.storage.system.enable", &c.TieredStorage, parseSwitch)
+	choose(a, brokers, zkmeta.TieredSystem, &c.TieredStorage, parseSwitch)
 }
 
 // clearance returns the chosen settings, without those that must not be guessed.
@@ -113,6 +114,7 @@ func (a *adoption) updateDeletion(brokers []brokerFacts) {
 }
 
 // endTerm forgets the brokers that have stopped. One that has been retired would otherwise forbid deletions for good.
+// A standby does so too. Otherwise it would later remove the markers of deletions that the next controller has begun.
 func (a *adoption) endTerm() { clear(a.objectors) }
 
 // updateHold holds deletions until their setting is known. No guess is safe: true deletes topics that the brokers

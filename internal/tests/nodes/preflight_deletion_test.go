@@ -9,6 +9,7 @@ import (
 
 	"github.com/zkcontroller/zkcontroller/internal/node/controllernode"
 	"github.com/zkcontroller/zkcontroller/internal/ports/brokerport"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/kafka"
 	"github.com/zkcontroller/zkcontroller/zkpaths"
 )
@@ -181,5 +182,37 @@ func TestGivenKeyOverridesAStoppedBroker(t *testing.T) {
 		r.untilReady(c, 1)
 		r.markNewTopic(onBroker1)
 		r.wantTopicLater("with the key", false, false)
+	})
+}
+
+// If the standby still counted the retired broker, it would remove the marker of a half-deleted topic.
+func TestStandbyForgetsARetiredBroker(t *testing.T) {
+	withRunRig(t, func(r runRig) {
+		start := func(id kafka.BrokerID, deletes string) (stop func()) {
+			return r.startBroker(id, "3.9", brokerport.Settings{deletionKey: deletes, configkeys.NoCandidate: "true"})
+		}
+		start(1, "true")
+		retire, stopReplica := start(2, "false"), start(3, "true")
+		old := r.startController(900)
+		r.untilReady(old, 3)
+		r.startController(902)
+		time.Sleep(3 * probeInterval)
+		retire()
+		r.untilReady(old, 2)
+		active := r.startController(901, takingOver)
+		r.untilHolder(901)
+		old.stop()
+
+		r.write(zkpaths.Create, zkpaths.TopicPath("t"), `{"version":1,"partitions":{"0":[1,3]}}`)
+		r.until("t has a leader", func() bool { return r.isLed("t") })
+		stopReplica()
+		r.untilReady(active, 1)
+		r.write(zkpaths.Create, zkpaths.DeleteTopicPath("t"), "")
+		r.wantTopicLater("while broker 3 is down", true, true)
+		active.stop()
+		r.untilHolder(902)
+		r.wantTopicLater("under the former standby", true, true)
+		start(3, "true")
+		r.wantTopicLater("once broker 3 is back", false, false)
 	})
 }
