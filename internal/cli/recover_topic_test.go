@@ -405,6 +405,7 @@ func TestRecoverTopicLeavesTheRoleToRun(t *testing.T) {
 			epoch := c.ControllerEpoch()
 			c.want(c.restore+" --dry-run", 0, "--take-over")
 			c.want(c.restore, 5, "restored, but not in use yet.*--take-over")
+			c.want(c.restore, 4, "never overwritten.*--take-over")
 			if c.ControllerEpoch() != epoch || !c.ZooKeeper.Exists(zkpaths.Controller) {
 				t.Fatal("the command has ended the controller's term")
 			}

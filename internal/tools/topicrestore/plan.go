@@ -116,7 +116,11 @@ func (r *Restore) checkZnodes(live *zkmeta.Cluster, old *zkmeta.Topic) error {
 		return refuse(`%s exists, so the controller would delete the restored topic; if that is not wanted, remove it with "zk delete"`, zkpaths.DeleteTopicPath(r.Topic))
 	// A topic with the same id and no partitions is the claim of a restore that has not finished.
 	case present != nil && (present.Status != zkmeta.Present || present.Payload.ID != old.Payload.ID || len(present.Partitions) > 0):
-		return refuse(`a topic %s exists, and is never overwritten; "doctor" shows whether it works`, r.Topic)
+		remedy := `"doctor" shows whether it works`
+		if live.UnderRun() {
+			remedy = `if this command has just restored it, finish by starting another "run" with --take-over; otherwise ` + remedy
+		}
+		return refuse("a topic %s exists, and is never overwritten; %s", r.Topic, remedy)
 	case twin >= 0:
 		return refuse("topic %s has taken the name, since '.' and '_' count as the same; delete that topic first", live.Topics[twin].Name)
 	}
