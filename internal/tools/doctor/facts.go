@@ -87,6 +87,7 @@ type facts struct {
 	brokers    map[kafka.BrokerID]*brokerFacts
 	requested  map[kafka.TopicPartition]ids // by /admin/reassign_partitions
 	maxEpoch   int32                        // the highest controller epoch in a state
+	seemsRun   bool                         // Cluster.UnderRun, which takes a pass over all partitions
 	hasBrokers bool                         // all running brokers are known
 	hasTopics  bool                         // /brokers/topics could be listed, or is missing
 	whole      bool                         // every assignment and state is known
@@ -117,7 +118,7 @@ func gather(cluster *zkmeta.Cluster) *facts {
 		return cluster.Controller.Status != zkmeta.Unread && !slices.ContainsFunc(cluster.Problems, func(p zkmeta.Problem) bool { return p.Path == dir })
 	}
 	f.hasBrokers, f.hasTopics, f.requested = f.znodes.KnowsBrokers, listed(zkpaths.BrokerTopics), f.znodes.Requested
-	f.whole = f.hasTopics
+	f.whole, f.seemsRun = f.hasTopics, cluster.UnderRun()
 	if i := slices.IndexFunc(cluster.Problems, func(p zkmeta.Problem) bool { return strings.HasPrefix(p.Path, zkpaths.BrokerTopics) }); i >= 0 {
 		f.hidden = &cluster.Problems[i]
 	}

@@ -20,16 +20,13 @@ func (f *facts) hasController() bool {
 // One with --register is not among the brokers either.
 func (c *check) underRun() bool {
 	node := c.cluster.Controller
-	persistent := c.hasStats && node.Stat.EphemeralOwner == 0
-	if node.Status != zkmeta.Present || c.kraft() || persistent || !c.absent(node.Payload.Broker) {
+	if c.kraft() || !c.absent(node.Payload.Broker) {
 		return false
 	}
 	if c.answers != nil && c.answers.GuardsLostDisks.Known {
-		return c.answers.GuardsLostDisks.Value
+		return c.answers.GuardsLostDisks.Value && node.Stat.EphemeralOwner != 0
 	}
-	b := c.brokers[node.Payload.Broker]
-	lostRegistration := b != nil && b.hasState // a broker whose znode somebody has deleted
-	return !lostRegistration
+	return c.seemsRun
 }
 
 // newElection returns the action after which a new controller reads everything again.
@@ -86,5 +83,5 @@ func (c *check) takeoverStillDue() string {
 	if !c.underRun() {
 		return ""
 	}
-	return ". If you wrote it with commands from doctor, finish that step with its takeover (run --take-over)"
+	return ". If you wrote it with commands from doctor or with recover topic, finish that step with its takeover (run --take-over)"
 }

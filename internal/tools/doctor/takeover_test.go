@@ -129,7 +129,7 @@ func TestSkippedTakeoverIsNamed(t *testing.T) {
 		g.Controller(controller)
 		answerScenario{znodes: two(ids{12}, -1, ids{12}), brokers: func(a answers) { a.seeTwo(ids{15}, -1, ids{15}) }}.stage(g, &o)
 		text := shortText(t, mustCheck(t, g.Tree, o))
-		if !strings.Contains(text, "Do this for views-differ") || strings.Contains(text, "finish that step with its takeover") != named {
+		if !strings.Contains(text, "Do this for views-differ") || strings.Contains(text, "or with recover topic, finish that step with its takeover") != named {
 			t.Errorf("controller %d: %s", controller, text)
 		}
 	}
