@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"os/exec"
 	"strings"
 	"testing"
 
+	"github.com/zkcontroller/zkcontroller/internal/tests/testenv"
 	"github.com/zkcontroller/zkcontroller/zktest"
 )
 
@@ -76,4 +78,17 @@ func TestCreatingAnInternalTopic(t *testing.T) {
 			c.want("topics create orders __consumer_offsets --if-not-exists", 0, `orders +created\n__consumer_offsets +unchanged`)
 		})
 	}
+}
+
+// Metadata lists a registered "run" as a broker, and it reports Kafka's default of 50 partitions.
+func TestCreatingAnInternalTopicUnderRun(t *testing.T) {
+	t.Parallel()
+	c := startThroughZooKeeper(t, zktest.Release("3.9"), zktest.Set("offsets.topic.num.partitions", "4"))
+	run := exec.Command(installed(t), "run", "--take-over", "--register", "--zookeeper", c.ZooKeeper.Connect(), "--broker-id", "1000", "--listener", "PLAINTEXT://127.0.0.1:0")
+	c.way = "--bootstrap-server"
+	testenv.Start(t, "run", run).Await("its row in the metadata", func() bool {
+		out, _, _ := c.call("status")
+		return strings.Contains(out, "\n1000 ")
+	})
+	c.want("topics create __consumer_offsets --partitions 4 --set cleanup.policy=compact", 0, "created")
 }

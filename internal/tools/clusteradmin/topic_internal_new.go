@@ -8,13 +8,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/zkcontroller/zkcontroller/internal/admin/zkwait"
 	"github.com/zkcontroller/zkcontroller/internal/base/ctxtime"
 	"github.com/zkcontroller/zkcontroller/internal/base/slicesx"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/brokermeta"
 	"github.com/zkcontroller/zkcontroller/internal/inspect/zkmeta"
+	"github.com/zkcontroller/zkcontroller/internal/rules/configkeys"
 	"github.com/zkcontroller/zkcontroller/internal/rules/topicplan"
 	"github.com/zkcontroller/zkcontroller/internal/tools/internaltopic"
 )
@@ -31,7 +30,7 @@ func ProtectNewInternal(ctx context.Context, admin Admin, topic string, like New
 		return nil
 	}
 	key := internaltopic.PartitionsKey(topic)
-	brokers := admin.brokerSettings(ctx, key, topicplan.PartitionsKey)
+	brokers := admin.brokerSettings(ctx, key, topicplan.PartitionsKey, configkeys.GuardLostDisks)
 	ctxtime.Renew(ctx) // a silent broker must not use up the time for the next topic
 	wanted, flags := numbersOf(brokers, key), "--set cleanup.policy=compact"
 	if len(wanted) == 1 {
@@ -69,24 +68,17 @@ func partitionsOf(admin Admin, t NewTopic, brokers []brokerSettings) int {
 	return 0
 }
 
-// numbersOf returns the distinct values of a key. Kafka's default counts only if no broker sets the key, since
-// a dedicated controller answers like a broker, and reports that default.
-func numbersOf(brokers []brokerSettings, key string) []int {
-	var set, defaults []int
+// numbersOf returns the distinct values of a key. It leaves out a dedicated controller, which answers like a broker
+// and reports Kafka's default. Only its guard against lost disks tells it from a broker.
+func numbersOf(brokers []brokerSettings, key string) (numbers []int) {
 	for _, settings := range brokers {
-		switch n, err := strconv.Atoi(strings.TrimSpace(settings[key].Value)); {
-		case err != nil:
-		case settings[key].Source == brokermeta.FromDefault:
-			defaults = append(defaults, n)
-		default:
-			set = append(set, n)
+		_, dedicated := settings[configkeys.GuardLostDisks]
+		if n, err := strconv.Atoi(strings.TrimSpace(settings[key].Value)); err == nil && !dedicated {
+			numbers = append(numbers, n)
 		}
 	}
-	if set == nil {
-		set = defaults
-	}
-	slices.Sort(set)
-	return slices.Compact(set)
+	slices.Sort(numbers)
+	return slices.Compact(numbers)
 }
 
 func (a ByZnode) brokerSettings(ctx context.Context, _ ...string) []brokerSettings {
@@ -111,14 +103,9 @@ func (a ByRequest) brokerSettings(ctx context.Context, keys ...string) []brokerS
 	for i, b := range brokers {
 		all[i] = brokerSettings{}
 		note := func(_ entity, c configEntry) bool {
-			if c.Value == nil {
-				return false
+			if c.Value != nil {
+				all[i][c.Name] = brokermeta.Setting{Value: *c.Value}
 			}
-			s := brokermeta.Setting{Value: *c.Value}
-			if c.IsDefault || c.Source == kmsg.ConfigSourceDefaultConfig { // version 0 has no source
-				s.Source = brokermeta.FromDefault
-			}
-			all[i][c.Name] = s
 			return false
 		}
 		asking.Go(func() { _, _ = describeConfigs(ctx, a.Client.Broker(int(b.ID)), []entity{{broker: b.ID}}, keys, note) })
