@@ -228,6 +228,6 @@ func (k *fakeKafka) describe(asked kafka.BrokerID, r *kmsg.MetadataResponse) {
 	for _, p := range partitions {
 		offline := slices.DeleteFunc(slices.Clone(p.Replicas), func(id kafka.BrokerID) bool { return slices.Contains(k.live, id) && !slices.Contains(k.offline, id) })
 		r.Topics[0].Partitions = append(r.Topics[0].Partitions, kmsg.MetadataResponseTopicPartition{
-			Partition: p.Partition, Leader: int32(p.Leader), Replicas: numbers(p.Replicas), ISR: numbers(p.ISR), OfflineReplicas: numbers(offline)})
+			Partition: p.Partition, Leader: int32(p.Leader), LeaderEpoch: p.Epoch, Replicas: numbers(p.Replicas), ISR: numbers(p.ISR), OfflineReplicas: numbers(offline)})
 	}
 }
